@@ -141,7 +141,7 @@ func TestNothingIsSealedForAnUnconfirmedOwner(t *testing.T) {
 	}
 }
 
-// prepare calls fn with the environment in which a node prepares the commands of secrets, and the first version of a secret.
+// prepare calls fn with the environment in which a node prepares the commands of secrets, and a stored value.
 func prepare(t *testing.T, fn func(env op.Env, stored values.Stored)) {
 	t.Helper()
 	var id urn.ID
@@ -168,7 +168,8 @@ func prepare(t *testing.T, fn func(env op.Env, stored values.Stored)) {
 func TestDamagedValueDoesNotOpen(t *testing.T) {
 	t.Parallel()
 	prepare(t, func(env op.Env, stored values.Stored) {
-		short, err := op.Use[keys.Service](env).Wrap(env, keys.Owner{PrincipalID: "root"}, "weir/secret-key/"+stored.SealID, []byte("short"))
+		binding := "weir/secret-key/" + stored.SealID
+		short, err := op.Use[keys.Service](env).Wrap(env, keys.Owner{PrincipalID: "root"}, binding, []byte("short"))
 		if err != nil {
 			t.Errorf("wrapping a short key: %v", err)
 		}

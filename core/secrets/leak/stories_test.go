@@ -89,7 +89,20 @@ func TestSecretAppliesToItsTenantBeforeOffers(t *testing.T) {
 		view findable {"secret":"$db","object":"$foreign"} -> =false
 		view findable {"secret":"$db","object":"$note"} -> =true
 		view findable_later {"secret":"$db","object":"$note"} -> =false
-		una secret.grant {"id":"$db","holder_id":"$zoe"}
+		una secret.grant {"id":"$db","holder_id":"$zoe"} ref=id
+		view matches {"as":"$zoe"} -> =true
+		zoe secret.resolve {"secret_id":"$db"}
+		una secret.revoke_ref {"id":"$ref"}
+		view matches {"as":"$zoe"} -> =true`)
+}
+
+func TestSecretAppliesToItsScopeBeforeOffers(t *testing.T) {
+	t.Parallel()
+	beforeOffers(t).Play(`una scope.create {"name":"team"} team=id
+		una secret.create {"name":"db","value":"correct-horse-battery","scope_id":"$team"}
+		zoe org.create {"name":"Rival"}
+		view matches {"as":"$zoe"} -> =false
+		una scope.add_member {"id":"$team","principal_id":"$zoe"}
 		view matches {"as":"$zoe"} -> =true`)
 }
 
