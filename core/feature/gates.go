@@ -490,4 +490,7 @@ const (
 	// ImportDeletion records the deletion of an import that is erased. At earlier levels, it is withdrawn as if by the
 	// partner, but no receipt lists that.
 	ImportDeletion Gate = 13
+	// OutrankedImpersonations rejects a command under an impersonation whose user has since received access that the
+	// impersonator lacks. At earlier levels, only the receiving node checks that, before the log.
+	OutrankedImpersonations Gate = 13
 )

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/op"
@@ -132,10 +133,12 @@ func Authenticate(v state.View, claim Claim, t state.Time) (op.Caller, *fault.Fa
 	if f != nil || claim.Impersonation == "" {
 		return actor, f
 	}
+
 	r, ok := find(v, claim.Impersonation)
 	if !ok || r.ActorID != actor.ID || r.CredentialID != actor.Credential || actor.Host != "" {
 		return actor, claim.reject("you do not have this impersonation; omit the header Impersonation", "")
 	}
+
 	reason := r.endReason(v, t)
 	if reason == "" && !mayImpersonate(&actor, r.Mode) {
 		reason = ActorRevoked
@@ -143,20 +146,39 @@ func Authenticate(v state.View, claim Claim, t state.Time) (op.Caller, *fault.Fa
 	if reason != "" {
 		return actor, claim.reject("the impersonation has ended; omit the header Impersonation, or start a new one", reason)
 	}
+
 	caller := actor
 	caller.Impersonation = &op.Impersonation{ID: r.ID, UserID: r.UserID, ExpiresAt: r.ExpiresAt, ActorID: actor.ID, Writes: r.Mode == ModeWrite}
 	if claim.Apart {
 		return caller, nil
 	}
+
 	user, _ := identity.Find(v, r.UserID) // active, since the impersonation is in force
 	caller.ID, caller.Kind = user.ID, user.Kind
 	caller.Permissions = nil
 	for _, p := range user.PermissionsAt(v, t) {
 		if covers(&actor, p) {
 			caller.Permissions = append(caller.Permissions, p)
+			continue
+		}
+
+		if givesAccess(v, p) {
+			return actor, claim.reject("the user has received a permission that you do not have; "+
+				"omit the header Impersonation, or ask a cluster administrator", "")
 		}
 	}
+
 	return caller, nil
+}
+
+// givesAccess reports whether access decisions read a permission from the principal instead of the caller. An
+// impersonator would get its access although the caller lacks it.
+func givesAccess(v state.View, p op.Permission) bool {
+	if state.InCommand(v) && !feature.OutrankedImpersonations.Enabled(v) {
+		return false
+	}
+
+	return p == op.Administer || p == op.ActAsHost || p == op.ReadUsers
 }
 
 // reject returns the fault for a request under an impersonation that is not in force.

@@ -101,9 +101,29 @@ func TestImpersonatorHoldsNoPermissionThatTheUserGetsLater(t *testing.T) {
 	d.support = d.Token("tom")
 	d.Call(d.Admin(), "principal.permit", `{"id":"tom","permission":"admin.impersonate"}`)
 	u := d.start(impersonation.ModeRead)
-	d.Call(d.Admin(), "principal.permit", `{"id":"alice","permission":"user.read"}`)
+	d.Call(d.Admin(), "principal.permit", `{"id":"alice","permission":"audit.read"}`)
 
 	testkit.EqualText(t, d.Call(u, "auth.me", `{}`)["effective_permissions"], nil)
+}
+
+func TestImpersonatorGetsNoAccessThatTheUserGetsLater(t *testing.T) {
+	t.Parallel()
+
+	for _, permission := range []op.Permission{op.ReadUsers, op.ActAsHost, op.Administer} {
+		d := newDesk(t)
+		d.support = d.Token("tom")
+		d.Call(d.Admin(), "principal.permit", `{"id":"tom","permission":%q}`, op.ImpersonateWrite)
+		d.Call(d.Admin(), "principal.permit", `{"id":"tom","permission":"admin.impersonate"}`)
+		u := d.start(impersonation.ModeWrite)
+		d.Refused(fault.NotFound, u, "principal.get", `{"id":"sue"}`)
+
+		d.Call(d.Admin(), "principal.permit", `{"id":"alice","permission":%q}`, permission)
+		d.Refused(fault.ImpersonationEnded, u, "principal.get", `{"id":"sue"}`)
+		d.Refused(fault.ImpersonationEnded, u, "object.create", `{"type":"note","data":{}}`)
+
+		d.Call(d.Admin(), "principal.permit", `{"id":"tom","permission":%q}`, permission)
+		d.Call(u, "principal.get", `{"id":"sue"}`)
+	}
 }
 
 func TestHostCannotUseAnImpersonationOfItsOwnKey(t *testing.T) {
