@@ -57,7 +57,7 @@ func playStories(t *testing.T, name string) {
 	})
 }
 
-// lists is a caller whose operation is the name of another caller, and whose input is that of object.list. It returns
+// lists is a caller whose operation is the name of another caller, with the same input as object.list. It returns
 // the names of the objects that this caller lists. Walks of the indexes, cached queries, queries by ID and counts each
 // have their own code for access, so it asks all four, and returns each answer if they differ.
 type lists struct{ store *story.Store }

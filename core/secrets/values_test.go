@@ -16,7 +16,7 @@ import (
 	"github.com/weir-store/weir/tests/testkit"
 )
 
-// A command is prepared on one state and applied to a later one. What does not fit that one must be prepared again.
+// A command is prepared on one state and applied to a later one. If it no longer fits, it must be prepared again.
 func TestOutdatedCiphertextsAreNotStored(t *testing.T) {
 	t.Parallel()
 	w, script := newScriptedWorld(t)
@@ -45,7 +45,7 @@ func TestOutdatedCiphertextsAreNotStored(t *testing.T) {
 	w.play(`alice secret.reveal {"id":"$db"} value:one`)
 }
 
-// incompleteKeyring is the keyring of a node that can lack the key of the current epoch, or that of fingerprints.
+// incompleteKeyring is the keyring of a node that can lack the key of the current epoch, or the fingerprint key.
 type incompleteKeyring struct {
 	testkit.Keyring
 	lacksEpoch, lacksFingerprints bool

@@ -110,7 +110,7 @@ func (s *Store) BootstrapAs(id string, level uint64) {
 		ClusterID: id, Level: level, KeyID: RootToken.KeyID, Digest: hex.EncodeToString(digest[:]),
 	})
 
-	if level >= feature.EpochKeys.Level() {
+	if feature.EpochKeys.EnabledAt(level) {
 		s.FirstEpoch()
 	}
 }

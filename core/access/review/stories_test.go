@@ -16,7 +16,7 @@ func TestQuestionsAreChecked(t *testing.T) {
 	story.Run(t, "testdata/questions.txt", inspect.Functions{}.Open)
 }
 
-// readersOfEachKind gives the note readers by each kind of way, and several by each, so that a page ends at each place
+// readersOfEachKind gives the note several readers for each kind of access, so that a page ends at each place
 // of the search. zoe loses and regains her access, so a period lists her several times.
 const readersOfEachKind = `root cluster.configure {"trust_all_users":true}
 	root scope.create {"name":"blog"} blog=id

@@ -50,7 +50,7 @@ func TestUnverifiedIdentifierYieldsOnlyToAVerifiedOne(t *testing.T) {
 	testkit.EqualText(t, len(stage.Must(s, ann, identifier.List.Call, identifier.ListInput{ID: ann}).Items), 0)
 }
 
-// An erasure deletes the state of the addresses that its subject had, which must not be that of another user.
+// An erasure deletes the state of the addresses that its subject had, but not if another user has one now.
 func TestFormerIdentifiers(t *testing.T) {
 	t.Parallel()
 	s := newIdentifierStage(t)
