@@ -165,6 +165,7 @@ func objectChecks() objects.Wiring {
 		// changes alter the content or the lifecycle of a stored object.
 		changes = change.Request.With(change.Update) | removals | restores | rollbacks
 	)
+
 	return objects.Wiring{
 		BeforeSeal: []objects.Check{
 			// The first check, so that no other one answers a guest.

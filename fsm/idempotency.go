@@ -116,10 +116,12 @@ func (e *execution) storeResult() error {
 	if c.Idempotency == nil || omitsResult(tx, c) {
 		return nil
 	}
+
 	o, known := m.catalog.Lookup(c.Operation())
 	if known && o.Waiting != nil && string(outputs[0]) == op.NoItems {
 		return nil
 	}
+
 	m.seen.Add(c.Idempotency.Key, tx.Time())
 	d := &results.Result{Key: c.Idempotency.Key, Digest: c.Idempotency.Digest, At: tx.Time(), Revision: e.outcome.Revision, Sealed: c.Idempotency.Sealed}
 	if feature.DailyResults.Enabled(tx) && known && o.Rebuild != nil && canRebuild(c, outputs[0]) {
@@ -128,9 +130,11 @@ func (e *execution) storeResult() error {
 		d.Store(tx.Tx, nil)
 		return nil
 	}
+
 	if objects.SealingOf(tx).On {
 		d.Caller = tx.Caller.ID
 	}
+
 	outputs, d.Omitted = m.omitCopies(tx, c, outputs)
 	d.Store(tx.Tx, outputs)
 	return nil

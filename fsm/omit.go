@@ -28,10 +28,12 @@ func (m *Machine) omitCopies(tx *op.Tx, c *entry.Command, outputs [][]byte) (sto
 	for _, output := range outputs {
 		size += len(output)
 	}
+
 	// Larger outputs are not forwarded between nodes. If they are stored, checkSize rejects the command.
 	if !feature.OmittedCopies.Enabled(tx) || size < minOmitted || size > maxBytes {
 		return outputs, nil
 	}
+
 	stored = slices.Clone(outputs)
 	for i, output := range outputs {
 		o, _ := m.catalog.Lookup(c.Items[i].Op)
@@ -39,10 +41,12 @@ func (m *Machine) omitCopies(tx *op.Tx, c *entry.Command, outputs [][]byte) (sto
 		if len(copies) == 0 {
 			continue
 		}
+
 		inputs, from := members.Large(o.Input, c.Items[i].Input, minOmitted), 0
 		if tx.Caller.PluginID != "" && feature.PluginRetries.Enabled(tx) {
 			inputs = nil // the repeat of an after-hook can have another input
 		}
+
 		var kept []byte
 		for _, member := range copies {
 			found, ok := findSource(tx.View(), &member, inputs)
@@ -53,8 +57,10 @@ func (m *Machine) omitCopies(tx *op.Tx, c *entry.Command, outputs [][]byte) (sto
 			found.Output, found.At = i, len(kept)
 			omitted = append(omitted, found)
 		}
+
 		stored[i] = append(kept, output[from:]...)
 	}
+
 	return stored, omitted
 }
 

@@ -131,6 +131,7 @@ func TestAnEntryPostponesCommandsAfterHalfABudget(t *testing.T) {
 				applied++
 			}
 		}
+
 		if got := l.Head().Sequence - before; got != applied {
 			t.Errorf("level %d: %d audit entries, want %d", level, got, applied)
 		}

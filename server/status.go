@@ -42,6 +42,7 @@ func (b *backend) fullStatus(ctx context.Context) (system.Status, error) {
 	if err != nil {
 		return system.Status{}, err
 	}
+
 	out.Nodes = make([]system.Node, len(s.Members))
 	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
 	defer cancel()
@@ -53,6 +54,7 @@ func (b *backend) fullStatus(ctx context.Context) (system.Status, error) {
 			setNodeStatus(&out.Nodes[i], s)
 			continue
 		}
+
 		requests.Go(func() {
 			other, err := b.cluster.StatusOf(ctx, m)
 			if err != nil {
@@ -63,17 +65,20 @@ func (b *backend) fullStatus(ctx context.Context) (system.Status, error) {
 			setNodeStatus(&out.Nodes[i], other)
 		})
 	}
+
 	requests.Wait()
 	out.CopyFailures = copyFailures(append(reports, s))
 	newest := s.Index
 	for _, x := range out.Nodes {
 		newest = max(newest, x.Index)
 	}
+
 	for i, x := range out.Nodes {
 		if x.Index > 0 {
 			out.Nodes[i].Lag = newest - x.Index
 		}
 	}
+
 	slices.SortFunc(out.Nodes, func(a, b system.Node) int { return cmp.Compare(a.ID, b.ID) })
 	return out, nil
 }

@@ -61,24 +61,30 @@ func (f *Founder) Found(ctx context.Context) error {
 	if err != nil || founded {
 		return err
 	}
+
 	in := apikey.FoundInput{ClusterID: f.ClusterID()}
 	if in.Level, err = f.Level(ctx); err != nil {
 		return err
 	}
+
 	in.SealContent = f.Seal && feature.ContentSealing.EnabledAt(in.Level)
 	if in.Level == 1 {
 		in.Level = 0 // nodes that support no other level can read this
 	}
+
 	if in.KeyID, in.Digest, err = f.Root.Ready(); err != nil {
 		return err
 	}
+
 	if in.HostKeyID, in.HostDigest, err = f.Host.Ready(); err != nil {
 		return err
 	}
+
 	_, err = apikey.Found.Call(ctx, f.Store.System(), in)
 	if fault.Is(err, fault.AlreadyExists) {
 		return errors.Join(f.Root.removeFile(), f.Host.removeFile())
 	}
+
 	return err
 }
 

@@ -27,12 +27,14 @@ func Recount(s runner.Store) runner.Task {
 					complete = stored.ProgressOf(v).Complete
 					return nil
 				})
+
 				switch {
 				case err != nil || !possible:
 					return false, due, err
 				case complete:
 					return false, due, runner.ErrDone
 				}
+
 				return true, due, steps.Do(ctx, s, func() error { return recountNext(ctx, s) })
 			})
 		},

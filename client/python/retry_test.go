@@ -40,12 +40,15 @@ func TestPythonRepeatsOnlyWhatMayHelp(t *testing.T) {
 					t.Error(err)
 				}
 			}))
+
 			defer server.Close()
 			script := "import sys\nsys.path.insert(0, sys.argv[1])\nimport weir\nstore = weir.Client(sys.argv[2], 'k')\n" +
 				"def refused(call, *a, **k):\n    try:\n        call(*a, **k)\n    except weir.Problem as p:\n        assert p.status == 503\n    else:\n        raise AssertionError\n" + row.script
+
 			if out, err := exec.CommandContext(t.Context(), python3, "-c", script, dir, server.URL).CombinedOutput(); err != nil {
 				t.Errorf("%v\n%s", err, out)
 			}
+
 			if calls != row.calls || len(keys) != 1 {
 				t.Errorf("%d calls with %d keys, want %d with one", calls, len(keys), row.calls)
 			}

@@ -76,6 +76,7 @@ func (a *FSM) ApplyBatch(logs []*raft.Log) []any {
 	if err == nil && a.ahead {
 		err = errReplaced
 	}
+
 	if err == nil {
 		if replies, err = a.apply(logs); err != nil {
 			err = fmt.Errorf("cluster: apply entries %d to %d: %w", logs[0].Index, logs[len(logs)-1].Index, err)
@@ -83,6 +84,7 @@ func (a *FSM) ApplyBatch(logs []*raft.Log) []any {
 			a.Fatal(err)
 		}
 	}
+
 	responses := make([]any, len(logs))
 	for i := range responses {
 		responses[i] = err
@@ -90,6 +92,7 @@ func (a *FSM) ApplyBatch(logs []*raft.Log) []any {
 			responses[i] = replies[i]
 		}
 	}
+
 	return responses
 }
 
@@ -106,16 +109,20 @@ func (a *FSM) apply(logs []*raft.Log) ([]machine.Replies, error) {
 			entries[i].Data = l.Data
 		}
 	}
+
 	if err := pointMachine.Hit(); err != nil {
 		return nil, err
 	}
+
 	replies, err := a.run(entries)
 	if err := errors.Join(err, pointWatermark.Hit()); err != nil {
 		return nil, err
 	}
+
 	if len(replies) != len(entries) {
 		return nil, fmt.Errorf("%d entries have %d replies", len(entries), len(replies))
 	}
+
 	p := a.Machine.Position()
 	a.Watermark.Set(p)
 	a.Clock.Observe(p.Time)

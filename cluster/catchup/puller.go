@@ -286,7 +286,9 @@ func (p *Puller) keepHolding(ctx context.Context, after uint64, cancel context.C
 // restore makes an arriving state the state of this node. A crash leaves the old state with the
 // old log, or the new one with a log that Reconcile wipes at the next start.
 func (p *Puller) restore(m *Manifest, state io.Reader) error {
-	at := machine.Position{Index: m.Index, Term: m.Term, Configuration: m.Configuration, ConfigurationIndex: m.ConfigurationIndex}
+	at := machine.Position{
+		Index: m.Index, Term: m.Term, Configuration: m.Configuration, ConfigurationIndex: m.ConfigurationIndex,
+	}
 	err := pointInstall.Hit()
 	if err == nil {
 		err = p.Machine.Restore(state, at)

@@ -71,6 +71,7 @@ func (g *Gossip) hear(n *memberlist.Node) {
 	if err := json.Unmarshal(n.Meta, &meta); err != nil || meta.Server != n.Name {
 		return // not one of ours
 	}
+
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.peers[n.Name] = meta
@@ -86,6 +87,7 @@ func (g *Gossip) hear(n *memberlist.Node) {
 			}
 		}
 	}
+
 	g.announce()
 }
 

@@ -94,10 +94,13 @@ func (r *Recoverer) Recover(dry bool) (found datadir.Recovery, err error) {
 
 // unapplied returns the entries of the log that are not in the state yet, and the newest
 // configuration.
-func (r *Recoverer) unapplied(at machine.Position, last uint64) (entries []machine.Entry, c raft.Configuration, err error) {
+func (r *Recoverer) unapplied(
+	at machine.Position, last uint64,
+) (entries []machine.Entry, c raft.Configuration, err error) {
 	if c, err = apply.DecodeConfiguration(at.Configuration); err != nil {
 		return nil, c, err
 	}
+
 	for index := at.Index + 1; index <= last; index++ {
 		var l raft.Log
 		if err := r.Log.GetLog(index, &l); err != nil {
@@ -113,6 +116,7 @@ func (r *Recoverer) unapplied(at machine.Position, last uint64) (entries []machi
 			entries = append(entries, machine.Entry{Index: l.Index, Term: l.Term, Configuration: l.Data})
 		}
 	}
+
 	return entries, c, nil
 }
 
@@ -126,31 +130,40 @@ func (r *Recoverer) configureAlone(entries []machine.Entry, end uint64, address 
 			return fmt.Errorf("cluster: apply the log: %w", err)
 		}
 	}
+
 	term, err := r.Log.GetUint64(raftlog.TermKey)
 	if err != nil {
 		return fmt.Errorf("cluster: read the term: %w", err)
 	}
+
 	// In an unused term, no entry of the lost members has the index and term of a new one.
 	term += skippedTerms
 	if err := r.Log.SetUint64(raftlog.TermKey, term); err != nil {
 		return fmt.Errorf("cluster: write the term: %w", err)
 	}
+
 	alone := raft.Configuration{Servers: []raft.Server{{ID: r.Dir.Server, Address: address}}}
-	if _, err := r.Machine.Apply([]machine.Entry{{Index: end + 1, Term: term, Configuration: raft.EncodeConfiguration(alone)}}); err != nil {
+	change := machine.Entry{Index: end + 1, Term: term, Configuration: raft.EncodeConfiguration(alone)}
+	if _, err := r.Machine.Apply([]machine.Entry{change}); err != nil {
 		return fmt.Errorf("cluster: write the configuration: %w", err)
 	}
+
 	if err := r.Engine.Flush(); err != nil {
 		return fmt.Errorf("cluster: flush the state: %w", err)
 	}
+
 	if err := pointAlone.Hit(); err != nil {
 		return err
 	}
+
 	first, err := r.Log.FirstIndex()
 	if err == nil && first > 0 {
 		err = r.Log.DeleteRange(first, end)
 	}
+
 	if err != nil {
 		return fmt.Errorf("cluster: delete the log: %w", err)
 	}
+
 	return pointLogGone.Hit()
 }

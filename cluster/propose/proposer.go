@@ -289,6 +289,7 @@ func (p *Proposer) submit(batch []*proposal) (raft.ApplyFuture, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	stamped := make([]machine.Stamped, len(batch))
 	for i, c := range batch {
 		stamped[i] = machine.Stamped{Command: c.command, Time: now}
@@ -296,13 +297,16 @@ func (p *Proposer) submit(batch []*proposal) (raft.ApplyFuture, error) {
 			return nil, fault.New(fault.Internal, "no randomness").Wrap(err)
 		}
 	}
+
 	data, err := p.Pack(stamped)
 	if err != nil {
 		return nil, fault.New(fault.Internal, "the commands cannot be packed").Wrap(err)
 	}
+
 	if err := pointPropose.Hit(); err != nil {
 		return nil, fault.New(fault.Internal, "the entry is not proposed").Wrap(err)
 	}
+
 	return p.Raft.Apply(data, enqueueTimeout), nil
 }
 
@@ -322,10 +326,12 @@ func (p *Proposer) await(future raft.ApplyFuture, batch []*proposal) {
 		p.settle(batch, nil, fault.New(fault.OutcomeUnknown, "the node stopped before the outcome was known"))
 		return
 	}
+
 	if err := pointReply.Hit(); err != nil {
 		p.settle(batch, nil, fault.New(fault.OutcomeUnknown, "the reply was lost").Wrap(err))
 		return
 	}
+
 	replies, ok := future.Response().(machine.Replies)
 	if !ok || len(replies) != len(batch) {
 		err, _ := future.Response().(error)
@@ -335,6 +341,7 @@ func (p *Proposer) await(future raft.ApplyFuture, batch []*proposal) {
 		p.settle(batch, nil, fault.New(fault.OutcomeUnknown, "this node stops").Wrap(err))
 		return
 	}
+
 	p.settle(batch, replies, nil)
 }
 
@@ -345,18 +352,21 @@ func (p *Proposer) settle(batch []*proposal, replies machine.Replies, err error)
 	if n := countGrouped(batch); n > 0 {
 		p.group.answered(n, p.queues.grouped, now.Sub(batch[0].packed))
 	}
+
 	for i, c := range batch {
 		if err == nil {
 			c.reply = replies[i]
 		}
 		c.err = err
 	}
+
 	answered := p.queues.settle(batch, p.isOpen(), now)
 	held := p.queues.waiting > 0
 	p.mu.Unlock()
 	for _, c := range answered {
 		close(c.done)
 	}
+
 	if held {
 		p.signal()
 	}

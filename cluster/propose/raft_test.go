@@ -48,9 +48,11 @@ func startProposer(t *testing.T, m raft.FSM) *Proposer {
 	if err == nil {
 		err = r.BootstrapCluster(raft.Configuration{Servers: []raft.Server{{ID: "n1", Address: address}}}).Error()
 	}
+
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	<-r.LeaderCh()
 	p := New(Options{
 		Raft: r, Admit: func([]byte) error { return nil }, Transferring: func(bool) {},
@@ -66,6 +68,7 @@ func startProposer(t *testing.T, m raft.FSM) *Proposer {
 			return bytes.Join(lines, []byte{'\n'}), nil
 		},
 	})
+
 	go p.Run()
 	t.Cleanup(func() {
 		p.Close()
@@ -73,6 +76,7 @@ func startProposer(t *testing.T, m raft.FSM) *Proposer {
 			t.Error(err)
 		}
 	})
+
 	return p
 }
 

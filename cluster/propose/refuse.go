@@ -31,12 +31,15 @@ func (s *scheduler) checkRoom(p *proposal, now time.Time) error {
 	if q.lane == lane.RevocationBatch && (len(q.waiting) >= maxQueued || q.bytes >= maxQueuedBytes) {
 		return fault.New(fault.HandlerTimeout, "too many of your batches are waiting, and this one was not applied; send its revocations one by one")
 	}
+
 	if q.lane == lane.Revocation && q.bytes >= maxQueuedBytes && len(p.command) > smallRevocation {
 		return fault.New(fault.HandlerTimeout, "too many of your large calls are waiting, and this one was not applied; send fewer at once")
 	}
+
 	if q.lane != lane.Ordinary || len(q.waiting) == 0 {
 		return nil
 	}
+
 	ratio, paused := s.slowdown(q, now)
 	wait := paused + q.backlog*ratio
 	switch {
@@ -46,6 +49,7 @@ func (s *scheduler) checkRoom(p *proposal, now time.Time) error {
 	default:
 		return nil
 	}
+
 	return tooManyWaiting(wait)
 }
 
@@ -55,9 +59,11 @@ func (s *scheduler) shed(q *queue, now time.Time) (refused []*proposal) {
 	if q.lane != lane.Ordinary || !q.isProvenSlow() {
 		return nil
 	}
+
 	for _, p := range q.waiting {
 		q.repredict(p)
 	}
+
 	ratio, paused := s.slowdown(q, now)
 	var ahead time.Duration
 	for i := 0; i < len(q.waiting); {
@@ -70,6 +76,7 @@ func (s *scheduler) shed(q *queue, now time.Time) (refused []*proposal) {
 		ahead += p.cost
 		i++
 	}
+
 	return refused
 }
 

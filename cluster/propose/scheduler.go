@@ -296,7 +296,9 @@ func (s *scheduler) yieldsToRevocations(q *queue, e *filling) bool {
 		q.yielded = false
 		return false
 	}
-	for _, key := range [...]queueKey{{lane: lane.Revocation}, {lane: lane.Revocation, bulk: true}, {lane: lane.RevocationBatch}} {
+	for _, key := range [...]queueKey{
+		{lane: lane.Revocation}, {lane: lane.Revocation, bulk: true}, {lane: lane.RevocationBatch},
+	} {
 		key.tenant = q.tenant
 		if first := s.queues[key]; first != nil && s.isReady(first, e) {
 			q.yielded = true
@@ -336,23 +338,28 @@ func (s *scheduler) settle(batch []*proposal, mayRequeue bool, now time.Time) (a
 			again = append(again, p)
 			continue
 		}
+
 		answered = append(answered, p)
 		if !measured || m.Again() {
 			continue
 		}
+
 		if cost := s.charge(p, m.Took(), now); (p.costly || cost >= surprise) && !slices.Contains(slow, p.queue) {
 			slow = append(slow, p.queue)
 		}
 	}
+
 	for _, p := range slices.Backward(again) {
 		p.taken, p.reply = false, nil
 		p.queue.credit = min(p.queue.credit+p.cost, quantum)
 		s.insert(0, p)
 	}
+
 	for _, q := range slow {
 		s.setAside(q, now)
 		answered = append(answered, s.shed(q, now)...)
 	}
+
 	return answered
 }
 

@@ -39,11 +39,13 @@ func TestAnOrdinaryTenantWaitsForOneCostlyCommandAtMost(t *testing.T) {
 			for i := range c.tenants {
 				greedy = append(greedy, l.start(c.each, c.greedy(fmt.Sprint("greedy", i)))...)
 			}
+
 			l.run(2 * time.Minute)
 			got, own := resultOf(victim), syncTime+createTime
 			if got.refused > 0 || got.median != own || got.slowest > greedy[0].took+2*own {
 				t.Errorf("the ordinary tenant: %+v", got)
 			}
+
 			if share := time.Duration(resultOf(greedy).answered) * greedy[0].took * 100 / (2 * time.Minute); share < 12 || share > 35 {
 				t.Errorf("the greedy tenants got %d%% of the time", share)
 			}
@@ -227,6 +229,7 @@ func TestARevocationPassesTheCostlyOnesOfItsTenant(t *testing.T) {
 				t.Errorf("beside %s results of jobs, tenant %s has %+v", name, callers[0].class.Tenant, got)
 			}
 		}
+
 		if got := resultOf(results); got.answered < 100 || got.refused > 0 {
 			t.Errorf("the %s results of jobs: %+v", name, got)
 		}
@@ -416,6 +419,7 @@ func TestRandomCallersAreAllAnswered(t *testing.T) {
 				size:  []int{300, 30_000, 300_000}[r.IntN(3)], took: []time.Duration{ms, 8 * ms, 200 * ms}[r.IntN(3)], think: time.Duration(r.IntN(3)) * 20 * ms,
 			})
 		}
+
 		for minutes := 1; ; minutes++ { // some seeds ask for many times the leader's capacity
 			l.run(time.Minute)
 			i := slices.IndexFunc(l.callers, func(c *caller) bool { return len(c.latencies)+c.refused == 0 })
@@ -426,11 +430,13 @@ func TestRandomCallersAreAllAnswered(t *testing.T) {
 				t.Fatalf("seed %d: no answer for %+v", seed, l.callers[i].class)
 			}
 		}
+
 		l.callers = nil
 		l.run(time.Hour)
 		if l.waiting != 0 || l.ordinary != 0 || l.grouped != 0 || l.groupedBytes != 0 || l.flyingCost != 0 || l.flyingCostly != 0 || len(l.sentBy) != 0 {
 			t.Errorf("seed %d: left over: %+v", seed, l.scheduler)
 		}
+
 		for _, callers := range l.entries {
 			bytes := 0
 			for _, c := range callers {
@@ -440,6 +446,7 @@ func TestRandomCallersAreAllAnswered(t *testing.T) {
 				t.Fatalf("seed %d: an entry has %d commands and %d bytes", seed, len(callers), bytes)
 			}
 		}
+
 		l.start(1, creates("late"))
 		l.run(ms)
 		if len(l.queues) != 1 {

@@ -115,20 +115,25 @@ func withImage(ctx context.Context, c *jepsen.Config, run func() error) error {
 	if err != nil {
 		return err
 	}
+
 	inside := filepath.Join(c.Dir, "image")
 	if err := os.MkdirAll(filepath.Join(inside, "data"), 0o700); err != nil {
 		return err
 	}
+
 	raw, err := os.ReadFile(c.Binary)
 	if err != nil {
 		return err
 	}
+
 	if err := os.WriteFile(filepath.Join(inside, "weir"), raw, 0o700); err != nil {
 		return err
 	}
+
 	if err := addLicenses(ctx, root, inside); err != nil {
 		return err
 	}
+
 	c.Image = fmt.Sprintf("weir-jepsen:%d-%d", os.Getpid(), time.Now().Unix())
 	docker := func(ctx context.Context, args ...string) error {
 		if out, err := exec.CommandContext(ctx, "docker", args...).CombinedOutput(); err != nil {
@@ -136,9 +141,11 @@ func withImage(ctx context.Context, c *jepsen.Config, run func() error) error {
 		}
 		return nil
 	}
+
 	if err := docker(ctx, "build", "--file", filepath.Join(root, "deploy", "Dockerfile"), "--tag", c.Image, inside); err != nil {
 		return err
 	}
+
 	return errors.Join(run(), docker(context.WithoutCancel(ctx), "image", "rm", "--force", c.Image))
 }
 

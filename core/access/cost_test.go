@@ -191,12 +191,15 @@ func TestRowsReadInManyScopes(t *testing.T) {
 					}
 					before[r.name] = rows
 				}
+
 				for _, r := range s.requests() {
 					measure(r)
 				}
+
 				rule := succeed(s, s.Admin(), rules.Create.Call, rules.CreateInput{
 					Name: "r", Type: rules.TypeRedaction, Effect: rules.Deny, Conditions: op.JSON(`{"redactions":{"a":{}}}`),
 				}).ID
+
 				succeed(s, s.Admin(), rules.Bind.Call, rules.BindInput{ID: rule, TargetType: rules.TargetObjectType, TargetID: "note"})
 				measure(s.request("redacted get", s.kim, objects.Get.Name, objects.GetInput{ID: cmp.Or(s.withOrg, s.shared)}))
 				succeed(s, s.Admin(), reads.SetPolicy.Call, reads.SetPolicyInput{ScopeID: s.scope(), Mode: reads.Strict})

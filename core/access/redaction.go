@@ -122,6 +122,7 @@ func (m *masker) mask(h *objects.Header, ways []op.Reason) *redaction.Mask {
 			q.Parent, q.ParentType = parent.ID, parent.Type
 		}
 	}
+
 	var each [][]redaction.Rule
 	switch {
 	case m.owns(h):
@@ -129,6 +130,7 @@ func (m *masker) mask(h *objects.Header, ways []op.Reason) *redaction.Mask {
 	case len(ways) == 0:
 		ways = []op.Reason{{}}
 	}
+
 	for i := range ways {
 		q.Group, q.Public = ways[i].GroupID, isPublic(ways[i])
 		each = append(each, m.redactions.Through(&q, h.OrgID, m.rolesOn(&ways[i]), ways[i].ScopeID, ways[i].FromScopeID))
@@ -136,14 +138,17 @@ func (m *masker) mask(h *objects.Header, ways []op.Reason) *redaction.Mask {
 			return nil
 		}
 	}
+
 	selected := redaction.Select(each...)
 	if !m.charge(selected.Cost) {
 		return redaction.Everything()
 	}
+
 	m.partial = m.partial || selected.Partial
 	if h.Type == objects.FileType { // keys, sizes and digests also appear in lists by prefix and in the headers of downloads
 		return selected.Combine().Under("metadata")
 	}
+
 	return selected.Combine()
 }
 

@@ -203,23 +203,29 @@ func (h Hold) withWarnings(v state.View) Hold {
 	if !feature.LastingHolds.Enabled(v) {
 		return h
 	}
+
 	var warnings []string
 	if _, known := identity.Find(v, h.ActorID); !known && h.ActorID != "" && h.ActorID != op.System {
 		warnings = append(warnings, unknownActor)
 	}
+
 	scope := h.ScopeID
 	if urn.IsValid(scope, urn.PrefixEnvironment) {
 		scope = objects.HomeOf(scope)
 	}
+
 	if _, known := tenancy.Find(v, scope); !known && scope != "" {
 		warnings = append(warnings, unknownScope)
 	}
+
 	if _, known := objects.Find(v, h.TargetID); !known && strings.HasPrefix(string(h.TargetID), urn.PrefixObject+"_") {
 		warnings = append(warnings, unknownObject)
 	}
+
 	if warnings != nil {
 		h.Warnings = &warnings
 	}
+
 	return h
 }
 

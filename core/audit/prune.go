@@ -123,17 +123,21 @@ var Prune = op.NewCommand(Ops, op.Spec[PruneInput, PruneResult]{
 	if in.To <= before.Size {
 		return out, nil
 	}
+
 	if in.To > tx.Head().Sequence || chain.Hex(chain.Hash(load(tx, in.To).Entry)) != in.Head {
 		return out, fault.New(fault.TraceIntegrity, "head is not the hash of this entry; verify your copy again")
 	}
+
 	if wholeTiles(tx.Head().Sequence) <= before.Size {
 		out.Stopped = stopTile
 		return out, nil
 	}
+
 	cut, bound, stopped := prunable(tx, before.Size, in.To)
 	if cut == before.Size {
 		return out, refusePrune(stopped)
 	}
+
 	last := load(tx, cut)
 	state.Charge(tx, int(cut-before.Size)*state.RecordWork)
 	for n := before.Size + 1; n <= cut; n++ {
@@ -141,19 +145,23 @@ var Prune = op.NewCommand(Ops, op.Spec[PruneInput, PruneResult]{
 		entries.PutWithoutHistory(tx.Tx, state.Key(key.Audit, n), nil)
 		reads.Drop(tx.Tx, n)
 	}
+
 	prunedBases.Put(tx.Tx, &prunedBase{
 		Size: cut, Hash: chain.Hash(last.Entry), Revision: last.Revision, Timestamp: chain.Text(last.Entry, "timestamp"),
 		Sequence: tx.Head().Sequence + 1,
 	})
+
 	out.Removed, out.Base, out.Stopped = cut-before.Size, cut, stopped
 	if cut < bound && feature.PruneContinuation.Enabled(tx) {
 		out.Stopped = ""
 	}
+
 	out.More = out.Stopped == "" && in.To > cut
 	tx.Record(op.Record{
 		Action: "audit_prune", Entity: EntityAudit, TargetID: EntityAudit,
 		Metadata: []fault.Member{{Name: "first", Value: before.Size + 1}, {Name: "last", Value: cut}, {Name: "head", Value: chain.Hex(chain.Hash(last.Entry))}},
 	})
+
 	return out, nil
 })
 

@@ -120,6 +120,7 @@ func (t *trail) concerns(e *chain.Entry) bool {
 	case e.ScopeID != "" && cached(t.administered, e.ScopeID, t.administers):
 		return !t.aboutHiddenDraft(e)
 	}
+
 	object := sharedObject(e)
 	return object != "" && e.Entity != EntityStage && feature.VisibleShares.Enabled(t.v.Now) &&
 		cached(t.owned, object, t.ownsObject)

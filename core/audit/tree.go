@@ -34,10 +34,12 @@ func grow(tx *state.Tx, entry []byte) {
 	if h.Sequence%edgeEvery != 0 {
 		return
 	}
+
 	r := &reader{v: tx}
 	if uint64(len(h.Leaves)) == ((h.Sequence-1)%tileWidth+1)*hashSize {
 		r.last[0] = &tile{Number: (h.Sequence - 1) / tileWidth, Hashes: h.Leaves}
 	}
+
 	grew := true // whether the entry added a hash to the level
 	for level, n := uint64(0), h.Sequence; n > 0; level, n = level+1, n/tileWidth {
 		number, width := (n-1)/tileWidth, (n-1)%tileWidth+1

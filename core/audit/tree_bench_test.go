@@ -31,11 +31,13 @@ func BenchmarkProofs(b *testing.B) {
 		l.head.Format = level
 		logs = append(logs, l)
 	}
+
 	for _, size := range []uint64{50_000, 65_535, 1_000_000, 1_048_575} {
 		b.Run(strconv.FormatUint(size, 10), func(b *testing.B) {
 			for _, l := range logs {
 				l.fill(int(size-l.head.Sequence), 1000)
 			}
+
 			for _, c := range []struct {
 				name string
 				run  func(v state.View, random uint64)

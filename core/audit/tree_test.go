@@ -281,14 +281,17 @@ func TestEdgeAgreesWithTlog(t *testing.T) {
 				t.Fatal("the edge is stored below its feature level")
 			}
 		}
+
 		m := model(t, l)
 		size := l.head.Sequence
 		for n := range size - size%edgeEvery {
 			l.rewrite(state.Key(key.Audit, n+1), nil)
 		}
+
 		for n := range size/tileWidth - 1 {
 			l.rewrite(state.Key(key.AuditTile, uint64(0), n), nil)
 		}
+
 		agree(t, l.view(), m, size, size)
 		for _, v := range views {
 			for range 10 {

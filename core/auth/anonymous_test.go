@@ -31,6 +31,7 @@ func TestContestedRegistration(t *testing.T) {
 				_, err := auth.Register.Call(t.Context(), s.As(""), auth.RegisterInput{Email: signin.Email, Password: p})
 				testkit.ExpectCode(t, "register", err, "")
 			}
+
 			_, err := auth.Resend.Call(t.Context(), s.As(""), auth.ResendInput{Email: signin.Email})
 			testkit.ExpectCode(t, "send it again", err, "")
 			_, _, token := signin.LastMessage(t, s)
@@ -39,14 +40,17 @@ func TestContestedRegistration(t *testing.T) {
 			if !out.Choose {
 				t.Error("the reply does not require choosing a password")
 			}
+
 			for _, p := range passwords {
 				_, err := signin.Try(s, p)
 				testkit.ExpectCode(t, p, err, fault.Unauthenticated)
 			}
+
 			reset := func() error {
 				_, err := auth.Reset.Call(t.Context(), s.As(""), auth.ResetInput{Token: token, Password: next})
 				return err
 			}
+
 			testkit.ExpectCode(t, "choose one", reset(), "")
 			testkit.ExpectCode(t, "choose another", reset(), fault.InvalidToken)
 			_, err = signin.Try(s, next)
@@ -189,6 +193,7 @@ func TestRestoreRevokesAll(t *testing.T) {
 		_, _, token := signin.LastMessage(t, s)
 		tokens = append(tokens, token)
 	}
+
 	key := urn.Token{KeyID: "pat_01890a5d0c1e7000a000000000000099", Secret: "AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA"}
 	sum := key.Digest()
 	s.System(auth.RevokeAll.Operation, auth.RevokeAllInput{KeyID: key.KeyID, Digest: hex.EncodeToString(sum[:])})
@@ -201,6 +206,7 @@ func TestRestoreRevokesAll(t *testing.T) {
 		_, err = auth.Reset.Call(t.Context(), s.As(""), auth.ResetInput{Token: token, Password: signin.Password})
 		testkit.ExpectCode(t, "reset token", err, fault.InvalidToken)
 	}
+
 	_, err = auth.Forgot.Call(t.Context(), s.As(""), auth.ForgotInput{Email: signin.Email})
 	testkit.ExpectCode(t, "forgot", err, "")
 	_, _, token := signin.LastMessage(t, s)

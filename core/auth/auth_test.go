@@ -30,6 +30,7 @@ func TestPauses(t *testing.T) {
 	for range 5 {
 		testkit.ExpectCode(t, "a free miss", miss(), fault.Unauthenticated)
 	}
+
 	for _, want := range []int64{30, 60, 120, 240, 480, 960, 1920, 3600, 3600} {
 		_, err := signin.Try(s, signin.Password)
 		testkit.ExpectCode(t, "the right password in a pause", err, fault.AccountLocked)
@@ -40,6 +41,7 @@ func TestPauses(t *testing.T) {
 		s.Clock.Advance(time.Duration(want) * time.Second)
 		testkit.ExpectCode(t, "a miss behind the pause", miss(), fault.Unauthenticated)
 	}
+
 	s.Clock.Advance(time.Hour)
 	signin.Login(t, s)
 	for range 2 {
@@ -48,6 +50,7 @@ func TestPauses(t *testing.T) {
 		}
 		s.Clock.Advance(15 * time.Minute)
 	}
+
 	signin.Login(t, s)
 }
 
@@ -60,6 +63,7 @@ func TestProofOfOldPassword(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	again := func() (code fault.Code) {
 		t.Helper()
 		out, err := entry.OutcomeOf(s.Append(s.Pack(old.Commands))[0])
@@ -75,12 +79,15 @@ func TestProofOfOldPassword(t *testing.T) {
 		}
 		return code
 	}
+
 	if code := again(); code != "" {
 		t.Errorf("the same proof before the change: %s", code)
 	}
+
 	if _, err := auth.Change.Call(t.Context(), s.As(tokens.AccessToken), auth.ChangeInput{Current: signin.Password, New: "Battery-Staple-8"}); err != nil {
 		t.Fatal(err)
 	}
+
 	if code := again(); code != fault.Unauthenticated {
 		t.Errorf("the proof of an old password: %q", code)
 	}
@@ -95,6 +102,7 @@ func TestExpiredStateIsDeleted(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	_, err := signin.Try(s, "wrong")
 	testkit.ExpectCode(t, "unknown address", err, fault.Unauthenticated)
 	idle := func() (found []op.Digest) {
@@ -107,6 +115,7 @@ func TestExpiredStateIsDeleted(t *testing.T) {
 		}
 		return found
 	}
+
 	for _, row := range []struct {
 		after time.Duration
 		want  int
@@ -120,6 +129,7 @@ func TestExpiredStateIsDeleted(t *testing.T) {
 			s.System(auth.Forget.Operation, auth.ForgetInput{Under: found})
 		}
 	}
+
 	if left := idle(); len(left) != 0 {
 		t.Errorf("%d are left", len(left))
 	}
@@ -169,20 +179,24 @@ func TestLatestLinkWorks(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	for range 12 {
 		ask(mail.Verify)
 	}
+
 	_, _, token := signin.LastMessage(t, s)
 	_, err := auth.Verify.Call(t.Context(), s.As(""), auth.VerifyInput{Token: token})
 	testkit.ExpectCode(t, "latest verification link", err, "")
 	for range 12 {
 		ask(mail.Reset)
 	}
+
 	_, _, token = signin.LastMessage(t, s)
 	reset := func() error {
 		_, err := auth.Reset.Call(t.Context(), s.As(""), auth.ResetInput{Token: token, Password: "Battery-Staple-8"})
 		return err
 	}
+
 	testkit.ExpectCode(t, "latest reset link", reset(), "")
 	s.Clock.Advance(time.Hour)
 	ask(mail.Reset)
@@ -233,6 +247,7 @@ func TestInvitationsVerifyNoAddress(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	invite := func(address string) auth.RegisterInput {
 		t.Helper()
 		i, err := invitation.Create.Call(t.Context(), bob, invitation.CreateInput{
@@ -243,6 +258,7 @@ func TestInvitationsVerifyNoAddress(t *testing.T) {
 		}
 		return auth.RegisterInput{Email: address, Password: signin.Password, Invitation: i.ID, Invited: i.Token}
 	}
+
 	for _, row := range []struct {
 		address string
 		wait    time.Duration
@@ -254,12 +270,14 @@ func TestInvitationsVerifyNoAddress(t *testing.T) {
 		enter := func() (auth.LoggedIn, error) {
 			return auth.Login.Call(t.Context(), s.As(""), auth.LoginInput{Identifier: row.address, Password: signin.Password})
 		}
+
 		_, err = enter()
 		testkit.ExpectCode(t, "before verification", err, fault.Unverified)
 		_, to, token := signin.LastMessage(t, s)
 		if to != row.address {
 			t.Errorf("the message was sent to %s", to)
 		}
+
 		s.Clock.Advance(row.wait)
 		_, err = auth.Verify.Call(t.Context(), s.As(""), auth.VerifyInput{Token: token})
 		testkit.ExpectCode(t, "verify", err, "")
@@ -270,5 +288,6 @@ func TestInvitationsVerifyNoAddress(t *testing.T) {
 			t.Errorf("%s is a member of %v: %v", row.address, me.Tenants, err)
 		}
 	}
+
 	s.Verify()
 }

@@ -66,6 +66,7 @@ var VerifyFactor = op.NewCommand(mfa.Ops, op.Spec[ChallengeInput, ChallengeResul
 		case in.Type != mfa.WebAuthn && in.Code == "":
 			return "", requiredField("code")
 		}
+
 		last := device.Token(in.Last)
 		var a *account
 		err = env.Look(func(v *op.View) {
@@ -73,10 +74,12 @@ var VerifyFactor = op.NewCommand(mfa.Ops, op.Spec[ChallengeInput, ChallengeResul
 			if f != nil {
 				return
 			}
+
 			a = find(v, s.PrincipalID)
 			if under, ok := last.Digest(env, s.PrincipalID, a.Version); ok && feature.DeviceTokens.Enabled(v) {
 				in.Under = &under
 			}
+
 			switch in.Type {
 			case mfa.TOTP:
 				in.Step = a.Factors.App().CodeStep(env, in.Code, v.Time)
@@ -87,9 +90,11 @@ var VerifyFactor = op.NewCommand(mfa.Ops, op.Spec[ChallengeInput, ChallengeResul
 		if a != nil && in.Under == nil && err == nil {
 			last, err = device.New(env, a.PrincipalID, a.Version)
 		}
+
 		if err != nil {
 			return "", err
 		}
+
 		if in.Type == mfa.Recovery {
 			digest, err := mfa.RecoveryDigest(env, in.Code)
 			if err != nil {
@@ -97,6 +102,7 @@ var VerifyFactor = op.NewCommand(mfa.Ops, op.Spec[ChallengeInput, ChallengeResul
 			}
 			in.Recovery = &digest
 		}
+
 		in.Code, in.Last, in.Assertion = "", "", nil
 		secret, in.Next = session.Draw(env, "")
 		return last.AppendTo(secret), nil

@@ -24,6 +24,7 @@ func CompleteLogin(tx *op.Tx, user urn.ID, method, device string, next session.S
 		out.ChallengeID = session.BeginPending(tx, user, method, device, sign).ID
 		return out
 	}
+
 	from, asked := demand.RequiredFrom(tx, user, tx.Time())
 	if asked && from <= tx.Time() {
 		methods := []string{mfa.TOTP}
@@ -32,6 +33,7 @@ func CompleteLogin(tx *op.Tx, user urn.ID, method, device string, next session.S
 		}
 		return LoggedIn{Result: "mfa_enrollment_required", Methods: methods, Tokens: session.BeginEnrollment(tx, user, method, device, next)}
 	}
+
 	return LoggedIn{RequiredFrom: from, Tokens: session.Begin(tx, user, method, device, next)}
 }
 

@@ -29,6 +29,7 @@ func TestStrictestPolicyApplies(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	wants := func(what, result string, from state.Time) auth.LoggedIn {
 		t.Helper()
 		out := signin.Login(t, s)
@@ -37,10 +38,12 @@ func TestStrictestPolicyApplies(t *testing.T) {
 		}
 		return out
 	}
+
 	c, err := org.Create.Call(t.Context(), s.As(signin.Login(t, s).AccessToken), org.CreateInput{Name: new("Acme")})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	wants("no policy", "", 0)
 	late, soon := in(3*time.Hour), in(time.Hour)
 	require(demand.RequireInput{Required: new(true), GraceUntil: late})
@@ -65,9 +68,11 @@ func TestEnrollmentSession(t *testing.T) {
 	if _, err := identity.Permit.Call(t.Context(), s.Admin(), identity.PermitInput{ID: signin.UserID(t, s), Permission: op.Administer}); err != nil {
 		t.Fatal(err)
 	}
+
 	if _, err := demand.Require.Call(t.Context(), s.Admin(), demand.RequireInput{Required: new(true)}); err != nil {
 		t.Fatal(err)
 	}
+
 	as := s.As(signin.Login(t, s).AccessToken)
 	_, err := demand.Require.Call(t.Context(), as, demand.RequireInput{Required: new(false)})
 	testkit.ExpectCode(t, "to take the demand back", err, fault.InsufficientScope)
@@ -78,10 +83,12 @@ func TestEnrollmentSession(t *testing.T) {
 	if !shown.Required {
 		t.Errorf("shown %+v", shown)
 	}
+
 	made, err := auth.Enroll.Call(t.Context(), as, auth.EnrollInput{})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	_, err = auth.Confirm.Call(t.Context(), as, auth.ConfirmInput{ID: made.ID, Code: signin.AppCode(t, made.Secret, s.Clock.Now())})
 	testkit.ExpectCode(t, "to add it", err, "")
 	_, err = tenancy.Create.Call(t.Context(), as, tenancy.CreateInput{Name: "x"})

@@ -20,10 +20,12 @@ func TestCodesCannotBeGuessed(t *testing.T) {
 		_, err := auth.VerifyFactor.Call(t.Context(), s.As(""), auth.ChallengeInput{ID: challenge, Type: "totp", Code: code})
 		return err
 	}
+
 	first, second, third := signin.Login(t, s).ChallengeID, signin.Login(t, s).ChallengeID, signin.Login(t, s).ChallengeID
 	for range 4 {
 		testkit.ExpectCode(t, "a wrong code", verify(first, "x"), fault.MFAInvalid)
 	}
+
 	testkit.ExpectCode(t, "code of another login", verify(second, "x"), fault.MFAInvalid)
 	testkit.ExpectCode(t, "the next", verify(second, "x"), fault.MFAInvalid)
 	s.Clock.Advance(30 * time.Second)
@@ -37,6 +39,7 @@ func TestCodesCannotBeGuessed(t *testing.T) {
 	for range 4 {
 		testkit.ExpectCode(t, "a wrong code after success", verify(fourth, "x"), fault.MFAInvalid)
 	}
+
 	signin.Login(t, s)
 	s.Verify()
 }

@@ -53,25 +53,30 @@ func TestAddressBlockedByReleasedAccount(t *testing.T) {
 		}
 		return out.AccessToken
 	}
+
 	const address = "Kim@mail.example"
 	asked, err := auth.Register.Call(t.Context(), s.As(""), auth.RegisterInput{Email: address, Password: signin.Password})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	if _, err := auth.Verify.Call(t.Context(), s.As(""), auth.VerifyInput{Token: asked.Token}); err != nil {
 		t.Fatal(err)
 	}
+
 	stranger, kim := s.As(in("kim@maİl.example")), s.As(in("kim@mail.example"))
 	house, err := org.List.Call(t.Context(), s.Admin(), org.ListInput{})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	sent, err := invitation.Create.Call(t.Context(), s.For(s.Host("svc_01890a5d0c1e7000a0000000000000b1"), testkit.ReleasedUser), invitation.CreateInput{
 		ID: house.Items[0].ID, Identifier: "kim@mail.example", Role: "admin", ExpiresAt: 1 << 51,
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	text := "kim@mail.example"
 	_, err = invitation.Accept.Call(t.Context(), stranger, invitation.AcceptInput{ID: sent.ID, Text: &text})
 	testkit.ExpectCode(t, "a stranger accepts", err, fault.IdentifierMismatch)
@@ -116,6 +121,7 @@ func TestInvitationsInAnotherSpelling(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	house := houses.Items[0].ID
 	register := func(in auth.RegisterInput) (urn.ID, op.Runner) {
 		t.Helper()
@@ -124,19 +130,24 @@ func TestInvitationsInAnotherSpelling(t *testing.T) {
 		if err != nil {
 			t.Fatalf("register %s: %v", in.Email, err)
 		}
+
 		if _, err := auth.Verify.Call(ctx, s.As(""), auth.VerifyInput{Token: asked.Token}); err != nil {
 			t.Fatalf("verify %s: %v", in.Email, err)
 		}
+
 		out, err := auth.Login.Call(ctx, s.As(""), auth.LoginInput{Identifier: in.Email, Password: signin.Password})
 		if err != nil {
 			t.Fatalf("log in as %s: %v", in.Email, err)
 		}
+
 		user, err := auth.Me.Call(ctx, s.As(out.AccessToken), auth.MeInput{})
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		return user.ID, s.As(out.AccessToken)
 	}
+
 	pending := func() (found map[string]urn.ID) {
 		t.Helper()
 		page, err := invitation.List.Call(ctx, owner, invitation.ListInput{ID: house, Status: invitation.StatusPending})
@@ -149,6 +160,7 @@ func TestInvitationsInAnotherSpelling(t *testing.T) {
 		}
 		return found
 	}
+
 	for sent, address := range map[string]string{"Jane.Doe@corp.example": "jane.doe@corp.example", "zoe@bücher.example": "Zoe@xn--bcher-kva.example"} {
 		user, as := register(auth.RegisterInput{Email: address})
 		id := pending()[sent]
@@ -157,6 +169,7 @@ func TestInvitationsInAnotherSpelling(t *testing.T) {
 		_, err = invitation.Accept.Call(ctx, as, invitation.AcceptInput{ID: id, Text: &address})
 		testkit.ExpectCode(t, address+" accepts", err, "")
 	}
+
 	invite := func(text string) invitation.CreateOutput {
 		t.Helper()
 		out, err := invitation.Create.Call(ctx, owner, invitation.CreateInput{ID: house, Identifier: text, Role: "viewer", ExpiresAt: 1 << 51})
@@ -165,11 +178,13 @@ func TestInvitationsInAnotherSpelling(t *testing.T) {
 		}
 		return out
 	}
+
 	invite("Max@bücher.example")
 	next := invite("max@BÜCHER.example")
 	if left := pending(); len(left) != 1 || left["max@BÜCHER.example"] != next.ID {
 		t.Errorf("pending are %v, want the last one", left)
 	}
+
 	user, _ := register(auth.RegisterInput{Email: "max@xn--bcher-kva.example", Invitation: next.ID, Invited: next.Token})
 	if got, err := invitation.Get.Call(ctx, owner, invitation.Input{ID: next.ID}); err != nil || got.InvitedUserID == nil || *got.InvitedUserID != user {
 		t.Errorf("registered by the invitation: %+v %v", got, err)

@@ -52,12 +52,14 @@ var RevokeAll = op.NewCommand(Ops, op.Spec[RevokeAllInput, RevokedAll]{
 			return RevokedAll{}, f
 		}
 	}
+
 	all := slicesx.Map(state.Take(identity.Walk(tx, "", "", in.After), maxPrincipals), func(p *identity.Principal) urn.ID { return p.ID })
 	for i, id := range all {
 		if i > 0 && (out.Keys >= enoughKeys || !state.HasRoom(tx)) {
 			out.Next = all[i-1]
 			return out, nil
 		}
+
 		state.Charge(tx, 4*state.RecordWork)
 		out.Keys += apikey.RevokeAll(tx, id, in.KeyID)
 		a := find(tx, id)
@@ -72,9 +74,11 @@ var RevokeAll = op.NewCommand(Ops, op.Spec[RevokeAllInput, RevokedAll]{
 			}
 			continue
 		}
+
 		a.setPassword(tx, "")
 		out.Passwords++
 	}
+
 	if len(all) == maxPrincipals {
 		out.Next = all[maxPrincipals-1]
 	} else if feature.BoundedRevocations.Enabled(tx) && !state.Wired[Wiring](tx).RemoveProviders(tx) {
@@ -83,6 +87,7 @@ var RevokeAll = op.NewCommand(Ops, op.Spec[RevokeAllInput, RevokedAll]{
 			out.Next = all[len(all)-1]
 		}
 	}
+
 	return out, nil
 })
 

@@ -61,6 +61,7 @@ var Enroll = op.NewCommand(mfa.Ops, op.Spec[EnrollInput, Enrolled]{
 	if f := session.CheckRecent(tx.View(), false); f != nil {
 		return Enrolled{}, f
 	}
+
 	a := find(tx, tx.Caller.ID)
 	address, ok := identifier.First(tx, tx.Caller.ID)
 	switch {
@@ -71,13 +72,16 @@ var Enroll = op.NewCommand(mfa.Ops, op.Spec[EnrollInput, Enrolled]{
 	case a.Factors.App() != nil:
 		return Enrolled{}, fault.New(fault.AlreadyExists, "you already have an authenticator app; remove it first")
 	}
+
 	id, f := a.addFactor(tx, mfa.Factor{Seed: in.Seed})
 	if f != nil {
 		return Enrolled{}, f
 	}
+
 	out := Enrolled{ID: id, Until: tx.Time() + mfa.ConfirmFor}
 	if ok {
 		out.Account = &address.Sealed
 	}
+
 	return out, nil
 })

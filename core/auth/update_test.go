@@ -102,6 +102,7 @@ func TestCallersThatCannotUpdateUsers(t *testing.T) {
 	keyOf := func(creator op.Runner, more params) op.Runner {
 		return s.As(s.Call(creator, "key.create", changed(params{"id": admin.ID, "name": "key"}, more))["token"].(string))
 	}
+
 	hosted := s.For(s.Host("shop"), urn.ID(admin.ID))
 	for name, c := range map[string]struct {
 		as   op.Runner
@@ -124,6 +125,7 @@ func TestCallersThatCannotUpdateUsers(t *testing.T) {
 			testkit.ExpectCode(t, name, err, c.want)
 		}
 	}
+
 	// The policy would show whether the password contains the user's address.
 	s.Refused(fault.PermissionDenied, temporary, "user.update", params{"id": ann.ID, "password": "ann"})
 	s.Call(admin, "user.update", params{"id": ann.ID, "email": signin.NewEmail})

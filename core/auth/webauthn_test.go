@@ -23,6 +23,7 @@ func TestSecurityKeySignatures(t *testing.T) {
 	if len(codes) != 10 {
 		t.Errorf("the recovery codes are %v", codes)
 	}
+
 	stranger := testkit.Authenticator()
 	stranger.Make("AAAA", "AAAA")
 	for what, test := range map[string]struct {
@@ -59,11 +60,13 @@ func TestSecurityKeySignatures(t *testing.T) {
 		_, err = signin.ShowKey(s, in.ChallengeID, key.Sign(in.Options.Challenge))
 		testkit.ExpectCode(t, "once more", err, fault.Unauthenticated)
 	}
+
 	in := signin.Login(t, s)
 	for range session.MaxMisses {
 		_, err := signin.ShowKey(s, in.ChallengeID, key.Sign("AAAA"))
 		testkit.ExpectCode(t, "a wrong one", err, fault.MFAInvalid)
 	}
+
 	_, err := signin.ShowKey(s, in.ChallengeID, key.Sign(in.Options.Challenge))
 	testkit.ExpectCode(t, "the right one behind five", err, fault.Unauthenticated)
 	s.Verify()
@@ -134,6 +137,7 @@ func TestPasskeysAfterPasswordReset(t *testing.T) {
 		_, err = auth.Reset.Call(t.Context(), s.As(""), auth.ResetInput{Token: token, Password: signin.Password, KeepKeys: keep})
 		testkit.ExpectCode(t, "reset", err, "")
 	}
+
 	for what, end := range map[string]func(s *testkit.Solo){
 		"a reset": func(s *testkit.Solo) { reset(s, false) },
 		"a restore": func(s *testkit.Solo) {
@@ -172,6 +176,7 @@ func TestSeveralFactors(t *testing.T) {
 	if fmt.Sprint(in.Methods) != "[totp webauthn recovery]" {
 		t.Errorf("the login accepts %v", in.Methods)
 	}
+
 	_, err = auth.VerifyFactor.Call(t.Context(), s.As(""), auth.ChallengeInput{ID: in.ChallengeID, Type: "webauthn"})
 	testkit.ExpectCode(t, "nothing", err, fault.ValidationFailed)
 	_, err = auth.RemoveOf.Call(t.Context(), s.Admin(), auth.RemoveOfInput{ID: signin.Self(t, s, out.AccessToken)})
@@ -180,6 +185,7 @@ func TestSeveralFactors(t *testing.T) {
 	if _, err = signin.ByPasskey(s, signin.PasskeyChallenge(t, s), key); err == nil {
 		t.Error("login with a removed passkey succeeded")
 	}
+
 	s.Verify()
 }
 
@@ -224,5 +230,6 @@ func TestFactorsOfOlderLevels(t *testing.T) {
 	if in := signin.Login(t, s); fmt.Sprint(in.Methods) != "[totp webauthn recovery]" {
 		t.Errorf("the login accepts %v", in.Methods)
 	}
+
 	s.Verify()
 }

@@ -75,6 +75,7 @@ var Report = op.NewCommand(Ops, op.Spec[ReportInput, op.Nothing]{
 		}
 		s.end(in, tx.Time())
 	}
+
 	schedules.Put(tx.Tx, s)
 	return op.Nothing{}, nil
 })

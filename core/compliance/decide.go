@@ -330,15 +330,19 @@ func (q *referenceQuery) denied(scope urn.ID) bool {
 			}
 		}
 	}
+
 	if q.file != "" {
 		targets = append(targets, []struct{ kind, id string }{{rules.TargetObjectType, objects.FileType}, {rules.TargetObject, string(q.file)}}...)
 	}
+
 	if q.principal.IsConnector() {
 		targets = append(targets, struct{ kind, id string }{rules.TargetConnector, string(q.principal.ConnectorID)})
 	}
+
 	if scope != "" {
 		targets = append(targets, struct{ kind, id string }{rules.TargetScope, string(scope)})
 	}
+
 	for _, t := range targets {
 		for _, r := range rules.BoundRules(q, t.kind, t.id) {
 			exempt := r.ObjectID != nil && tenancy.Moderates(q, q.principal.ID, q.object.ID, q.at, "")
@@ -347,6 +351,7 @@ func (q *referenceQuery) denied(scope urn.ID) bool {
 			}
 		}
 	}
+
 	return false
 }
 

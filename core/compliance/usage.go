@@ -16,10 +16,12 @@ func checkStored(c *checkRun) (done bool) {
 		}
 		return true
 	}
+
 	var x stored.Comparison
 	if state.Unmarshal(c.After, &x) != nil || x.Revision == 0 || x.Revision > c.v.Now.Revision() {
 		x = stored.Compare(c.v.Now)
 	}
+
 	count := func(v state.View) {
 		for h := range objects.After(v, x.After) {
 			if c.Budget == 0 {
@@ -34,6 +36,7 @@ func checkStored(c *checkRun) (done bool) {
 			}
 			c.Budget -= int(min(h.Version, uint64(c.Budget)))
 		}
+
 		done = !x.HasMembers || subtractMembers(c, v, &x)
 	}
 	if x.Revision == c.v.Now.Revision() {
@@ -41,12 +44,15 @@ func checkStored(c *checkRun) (done bool) {
 	} else {
 		c.v.AtRevision(x.Revision, count)
 	}
+
 	if done && x.Sum != 0 {
 		c.result.violation("stored_objects or stored_bytes of an organization differs from its objects")
 	}
+
 	if done && x.HasMembers && x.Members != 0 {
 		c.result.violation("the number of members by which an organization is charged differs from its memberships")
 	}
+
 	c.After, _ = state.Marshal(&x) // numbers and text cannot fail
 	return done
 }

@@ -139,6 +139,7 @@ func (c *Row) keptRestriction(v state.View, proposal *Agreement) (wire.Terms, bo
 	if !agreed || proposal.Local != 0 || proposal.Remote == nil || !feature.ConnectorNotices.Enabled(v) {
 		return wire.Terms{}, false
 	}
+
 	// A number that the proposal raises above the agreement is its subject.
 	number := func(agreed, own, next uint64) uint64 {
 		if own < agreed && next <= agreed {
@@ -146,6 +147,7 @@ func (c *Row) keptRestriction(v state.View, proposal *Agreement) (wire.Terms, bo
 		}
 		return next
 	}
+
 	direction := func(agreed, own, next *wire.Direction) wire.Direction {
 		return wire.Direction{
 			BytesPerMinute:   number(agreed.BytesPerMinute, own.BytesPerMinute, next.BytesPerMinute),
@@ -157,12 +159,14 @@ func (c *Row) keptRestriction(v state.View, proposal *Agreement) (wire.Terms, bo
 			}),
 		}
 	}
+
 	was, own, next := &current.Terms, current.own(), &proposal.Terms
 	kept := wire.Terms{
 		AcceptorSends: direction(&was.AcceptorSends, &own.AcceptorSends, &next.AcceptorSends),
 		InviterSends:  direction(&was.InviterSends, &own.InviterSends, &next.InviterSends),
 		LeaseSeconds:  number(was.LeaseSeconds, own.LeaseSeconds, next.LeaseSeconds),
 	}
+
 	return kept, !kept.Equal(next)
 }
 

@@ -72,6 +72,7 @@ func TestResumeReplacesOnlyALostKey(t *testing.T) {
 			b.Store.System(keys.Activate.Operation, keys.ActivateInput{Epoch: next.Epoch, Shared: next.NewDataKey(testkit.NewRandom(5), keys.SharedSlot())})
 			b.Store.Configure(func(*gateway.Config) {}) // it forgets the data keys
 		}
+
 		b.Settle()
 		play(t, b, "a.resume a.send")
 		a.Compare()

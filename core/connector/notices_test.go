@@ -29,10 +29,12 @@ func TestApprovalKeepsTheOwnRestriction(t *testing.T) {
 	if len(a.Imports()) > 0 {
 		t.Error("the withdrawn order was sent again")
 	}
+
 	x := agreed(t, b)
 	if got := fmt.Sprint(x.Send, x.Limits.ObjectsPerMinute, x.LeaseSeconds); got != "[memo] 5 90" || fmt.Sprint(shown) != fmt.Sprint(&x) {
 		t.Errorf("the terms are %s, and were shown as %v", got, shown)
 	}
+
 	connectors.SettleTerms(b, connector.TermsInput{Send: []string{"order"}})
 	b.Compare()
 	if len(a.Imports()) != 1 {

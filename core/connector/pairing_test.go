@@ -253,6 +253,7 @@ func TestRights(t *testing.T) {
 		_, err := as.Run(context.Background(), &op.Call{Op: o.Name, Input: op.JSON(`{"id":"` + string(a.ID) + `"` + more + `}`)})
 		return err
 	}
+
 	for _, c := range []struct {
 		operation       *op.Operation
 		more            string
@@ -278,12 +279,15 @@ func TestRights(t *testing.T) {
 		if err := run(outsider, c.operation, c.more); !fault.Is(err, fault.NotFound) {
 			t.Errorf("%s by an outsider: %v", c.operation.Name, err)
 		}
+
 		if err := run(reader, c.operation, c.more); c.reader != (err == nil) || err != nil && !fault.Is(err, fault.PermissionDenied) {
 			t.Errorf("%s by a member of a scope: %v", c.operation.Name, err)
 		}
+
 		if err := run(operator, c.operation, c.more); c.cluster != (err == nil) || err != nil && !fault.Is(err, fault.PermissionDenied) && !fault.Is(err, fault.NotFound) {
 			t.Errorf("%s by an administrator of the cluster: %v", c.operation.Name, err)
 		}
+
 		if c.operation == connector.Get.Operation {
 			shown, err := connector.Get.Call(t.Context(), reader, connector.GetInput{ID: a.ID})
 			if err != nil || shown.Partner.Name != "Beta AG" || shown.Partner.LogKey != "" || shown.Details != (connector.Details{}) {

@@ -79,10 +79,12 @@ var SetTerms = op.NewCommand(Ops, op.Spec[SetTermsInput, Connector]{
 	if err != nil {
 		return Connector{}, err
 	}
+
 	current, agreed := c.Agreement(tx, c.InForce)
 	if !agreed || c.Ended() {
 		return Connector{}, c.inactive("both sides must approve it first")
 	}
+
 	own := current.own()
 	// A proposal that waits for a second person is based on the earlier terms, and would bring them back.
 	offered, waits := c.Agreement(tx, c.Offered)
@@ -101,6 +103,7 @@ var SetTerms = op.NewCommand(Ops, op.Spec[SetTermsInput, Connector]{
 			return Connector{}, f
 		}
 	}
+
 	return reply(tx, c), nil
 })
 

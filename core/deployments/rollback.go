@@ -55,18 +55,21 @@ func (p *progress) lastGood(v state.View) urn.ID {
 		}
 		return p.PreviousID
 	}
+
 	switch {
 	case p.CurrentID == "":
 		return ""
 	case p.RunningID != "" || p.FailedID != "":
 		return goodBefore(v, p.TargetID, "")
 	}
+
 	current := mustFind(v, p.CurrentID)
 	original := current
 	for original.RollbackTo != "" {
 		state.Charge(v, state.RecordWork)
 		original = mustFind(v, original.RollbackTo)
 	}
+
 	// A rollback that has reached the oldest good deployment is repeated.
 	return cmp.Or(goodBefore(v, p.TargetID, original.ID), current.RollbackTo)
 }

@@ -40,17 +40,21 @@ func (e *Row) certify(tx *op.Tx) error {
 	if !ok {
 		return nil
 	}
+
 	remains := e.remains(tx)
 	if backups.PlaceMayHave(tx, rotation.Epoch) {
 		remains = append(remains, "former_keyring_in_backup_place")
 	}
+
 	if feature.KeyringSweep.Enabled(tx) {
 		e.CertifiedRemains = remains
 	}
+
 	text, err := op.MarshalCanonical(Certificate{e.ID, e.SubjectID, e.CreatedAt, e.ErasedAt, tx.Time(), e.Counts, rotation.Epoch, rotation.Members, remains})
 	if err != nil {
 		return err
 	}
+
 	r := e.entry(ActionCertify)
 	r.Body = &op.Body{Text: text, Lasting: true}
 	tx.Record(r)

@@ -107,14 +107,17 @@ func Repeat(tx *op.Tx, newer Row) {
 	if known && old.begun() {
 		return
 	}
+
 	if known {
 		rows.Delete(tx.Tx, rows.Key(old.ID))
 	}
+
 	newer.Sequence, newer.After, newer.LastError = 0, nil, ""
 	newer.HeldScopes, newer.ScopeProgress = 0, ScopeProgress{}
 	if !feature.ScopeErasure.Enabled(tx) {
 		newer.CertifiedRemains = nil // released nodes would drop it
 	}
+
 	switch {
 	case newer.Absent || !exists(tx, newer.SubjectID):
 		newer.Absent, newer.Step = true, ""
@@ -126,6 +129,7 @@ func Repeat(tx *op.Tx, newer Row) {
 		newer.ErasedAt, newer.ConfirmedAt, newer.Counts, newer.HeldObjects, newer.HeldEntries = 0, 0, Counts{}, 0, 0
 		identity.Force(tx, newer.SubjectID, identity.Suspended)
 	}
+
 	rows.Put(tx.Tx, &newer)
 }
 

@@ -75,6 +75,7 @@ func (e *Row) show(v *op.View) Erasure {
 	default:
 		out.WaitingFor = []string{"weir keyring rotate"}
 	}
+
 	if e.isHeld() && v.Caller.Holds(op.Administer) {
 		s := subjectOf(v.Now, v.Time, nil, e.SubjectID)
 		for h := range audit.HoldsInForce(v.Now) {
@@ -83,6 +84,7 @@ func (e *Row) show(v *op.View) Erasure {
 			}
 		}
 	}
+
 	return out
 }
 

@@ -96,9 +96,11 @@ func (s Scan) Next(v *op.View, e *Row) (in *StepInput, next Scan, idle bool) {
 	if level := v.Now.FeatureLevel(); s.step != e.Step || s.level != level {
 		s = Scan{step: e.Step, level: level}
 	}
+
 	if e.awaitsLevel(v.Now) {
 		return nil, s, true
 	}
+
 	in = &StepInput{ID: e.ID, Step: e.Step}
 	subject := subjectOf(v.Now, v.Time, v.Sealer, e.SubjectID)
 	switch e.Step {
@@ -121,9 +123,11 @@ func (s Scan) Next(v *op.View, e *Row) (in *StepInput, next Scan, idle bool) {
 		}
 		idle = in.Done && !lifecycle.Removed(v, e.PurgedAt) // that destroys the keys of files
 	}
+
 	if idle {
 		return nil, s, true
 	}
+
 	return in, s, false
 }
 

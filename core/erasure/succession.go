@@ -40,6 +40,7 @@ func (e *Row) succession(v state.View, at state.Time) (s succession) {
 	if isOrg(e.SubjectID) || !feature.ScopeErasure.Enabled(v) {
 		return s
 	}
+
 	private := privateScopesOf(v, at, e.SubjectID)
 	state.AsLeftovers(v, func() { // strangers can offer any number of scopes
 		var unnamed []urn.ID
@@ -53,12 +54,14 @@ func (e *Row) succession(v state.View, at state.Time) (s succession) {
 				unnamed = append(unnamed, h.ID)
 			}
 		}
+
 		for _, id := range unnamed {
 			if org, _ := tenancy.OrgOf(v, id); org == id || org == "" && !private.has(id) {
 				s.missing = append(s.missing, id)
 			}
 		}
 	})
+
 	return s
 }
 
@@ -136,28 +139,34 @@ func (e *Row) end(tx *op.Tx, s succession) error {
 		}
 		return nil
 	}
+
 	if p, _ := identity.Find(tx, e.SubjectID); p.Lifecycle == identity.Archived {
 		return nil
 	}
+
 	caller := tx.Caller
 	defer func() { tx.Caller = caller }()
 	tx.Caller = op.Caller{ID: op.System}
 	if !feature.ScopeErasure.Enabled(tx) {
 		return e.archiveWithSuccessors(tx)
 	}
+
 	if len(s.missing) > 0 && !e.Restored {
 		return s.missingError()
 	}
+
 	tx.MarkFinal(e.SubjectID) // the archiving then leaves the succession to the erasure
 	if _, err := op.Execute(identity.Archive.Operation, tx, identity.ArchiveInput{ID: e.SubjectID}); err != nil {
 		return err
 	}
+
 	for _, next := range s.named {
 		err := tx.Attempt(func() error { return addOwner(tx, next) })
 		if _, refused := fault.Of(err); err != nil && (!refused || !e.Restored) { // a restored state can lack the successor
 			return err
 		}
 	}
+
 	return nil
 }
 

@@ -85,17 +85,21 @@ func move(tx *op.Tx, in MoveInput) (none StagedObject, _ error) {
 	if err != nil {
 		return none, err
 	}
+
 	if err := pipelines.CheckOpen(tx, p); err != nil {
 		return none, err
 	}
+
 	was := p.stageIn(tx, object.ID)
 	if f := in.checkExpected(was, object); f != nil {
 		return none, f
 	}
+
 	if allowed := p.allowed(tx, was, object); !slices.Contains(allowed, in.To) {
 		return none, fault.New(fault.StageTransitionDenied, "the object cannot move from its current stage to this one; choose a stage in allowed").
 			With("current", was.Stage).With("allowed", allowed)
 	}
+
 	is := &ObjectStage{
 		Stage: in.To, ObjectVersion: object.Version, FilesVersion: object.FilesVersion,
 		FilesCounted: feature.FilesVersions.Enabled(tx), Reason: in.Reason,
@@ -105,6 +109,7 @@ func move(tx *op.Tx, in MoveInput) (none StagedObject, _ error) {
 			return none, err
 		}
 	}
+
 	was.advance(tx, is)
 	tx.Record(p.entry(was, is, object))
 	return is.shown(tx.View(), object), nil

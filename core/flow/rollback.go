@@ -82,30 +82,37 @@ func revertStage(tx *op.Tx, id urn.ID, past state.View) error {
 	if !ok {
 		return op.NotFound()
 	}
+
 	v := tx.View()
 	p, object, err := ObjectInput{s.PipelineID, s.ObjectID}.find(v, "rollback")
 	if err != nil {
 		return err
 	}
+
 	was := p.stageIn(past, s.ObjectID)
 	sameFiles := was.FilesVersion == s.FilesVersion && was.visit().filesChanged(tx, object) == s.visit().filesChanged(tx, object)
 	if was.Stage == s.Stage && was.ObjectVersion == s.ObjectVersion && sameFiles {
 		return errSameStage
 	}
+
 	if err := p.requireRole(v, s.Stage); err != nil {
 		return err
 	}
+
 	if err := p.requireEntry(v, object, was.Stage); err != nil {
 		return err
 	}
+
 	if feature.StageTrails.Enabled(tx) {
 		if err := p.requireVisits(v, s, was); err != nil {
 			return err
 		}
 	}
+
 	if pipelines.CheckOpen(tx, p) != nil {
 		return fault.New(fault.PreconditionFailed, "%s", pipelineNotOpen)
 	}
+
 	s.advance(tx, was.restored(tx))
 	return nil
 }

@@ -25,25 +25,31 @@ func TestHostCreatesAUserWithAProfileInOneCall(t *testing.T) {
 			{Op: "object.create", Input: op.JSON(`{"type":"profile","data":{"bio":"hello"}}`)},
 			{Op: "object.transfer", Input: op.JSON(`{"id":{"$result":[1,"id"]},"owner_id":{"$result":[0,"id"]}}`)},
 		}}
+
 		first, second := batch, batch
 		reply, err := host.Run(t.Context(), &first)
 		if err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}
+
 		if again, err := host.Run(t.Context(), &second); err != nil || !again.Replayed || !bytes.Equal(again.Output, reply.Output) {
 			t.Errorf("%s: the repeated call: %+v, %v", name, again, err)
 		}
+
 		var out struct{ Results []struct{ ID urn.ID } }
 		if err := json.Unmarshal(reply.Output, &out); err != nil {
 			t.Fatal(err)
 		}
+
 		profile := testkit.Do(t, s.As(signin.Login(t, s).AccessToken), objects.Get.Call, objects.GetInput{ID: out.Results[1].ID})
 		if profile.OwnerID != out.Results[0].ID {
 			t.Errorf("%s: the profile belongs to %s", name, profile.OwnerID)
 		}
+
 		if log := bytes.Join(s.EntriesFrom(0), nil); bytes.Contains(log, []byte(signin.Password)) || bytes.Contains(log, []byte("argon2")) || bytes.Contains(log, []byte("Example.com")) {
 			t.Errorf("%s: the log has the address, the password or its hash", name)
 		}
+
 		s.Verify()
 	}
 }
@@ -83,6 +89,7 @@ func TestOnlyHostsAndAdministratorsCreateAccounts(t *testing.T) {
 	token := func(as op.Runner, name, input string, args ...any) op.Runner {
 		return s.As(s.Call(as, name, input, args...)["token"].(string))
 	}
+
 	s.Call(s.Admin(), "principal.permit", `{"id":%q,"permission":"org.host"}`, user)
 	owner := token(s.Admin(), "key.create", `{"id":%q,"name":"all"}`, user)
 	org := s.Call(owner, "org.create", `{"name":"Acme"}`)["org"].(map[string]any)["id"]
@@ -99,6 +106,7 @@ func TestOnlyHostsAndAdministratorsCreateAccounts(t *testing.T) {
 	} {
 		s.Refused(c.code, c.as, "user.create", `{"email":%q,"password":%q}`, signin.Email, signin.Password)
 	}
+
 	if passwords.Hashed != 0 {
 		t.Errorf("the refused calls have computed %d hashes", passwords.Hashed)
 	}

@@ -24,6 +24,7 @@ func TestRefusedPackageLeavesNothing(t *testing.T) {
 	with := func(members string) []byte {
 		return pack(integrations.Files{Manifest: []byte(`{"name":"p","version":"1.0.0"` + members + `}`), Module: module})
 	}
+
 	entries := w.Solo.Length()
 	for cause, body := range map[string][]byte{
 		"not a tar":          []byte(strings.Repeat("text", 200)),
@@ -50,6 +51,7 @@ func TestRefusedPackageLeavesNothing(t *testing.T) {
 			}
 		}
 	}
+
 	testkit.EqualText(t, w.Solo.Length(), entries)
 	w.Play("test chunks {} -> =0")
 }

@@ -70,11 +70,13 @@ func ReadManifest(env op.Env, files Files) (m Manifest, err error) {
 	if err != nil {
 		return m, err
 	}
+
 	if f == nil && m.ConfigSchema != nil {
 		if f = op.Use[contract.Validator](env).Compile(m.schema(), nil); f != nil {
 			f = InManifest(relocate(f, "/schema", "/config_schema"))
 		}
 	}
+
 	switch {
 	case f != nil:
 		return m, f
@@ -83,6 +85,7 @@ func ReadManifest(env op.Env, files Files) (m Manifest, err error) {
 	case m.Terms != nil && (files.Module != nil || len(m.Requested()) > 0):
 		return m, fault.New(fault.ValidationFailed, "a package with the terms of a connector cannot have a module, hooks or permissions")
 	}
+
 	return m, nil
 }
 

@@ -66,15 +66,18 @@ func Propose(tx *op.Tx, p objects.Proposal) (verdict objects.Verdict, _ error) {
 	if tx.Caller.ID == op.System || (p.Reverts && !feature.Effects.Enabled(tx)) {
 		return verdict, nil
 	}
+
 	steps := stepsFor(tx, p.Point, p.Header.Type, p.OrgID, p.Reverts)
 	if len(steps) == 0 {
 		return verdict, nil
 	}
+
 	in := newInput(tx, p)
 	skipped, err := tx.AskLater(in.question(tx, steps), func(r *op.Rehearsal) (any, error) { return in.describe(tx, r, steps) })
 	if f, ok := fault.Of(err); ok && f.Code == fault.HookRefused {
 		return verdict, in.denial(tx, f)
 	}
+
 	for _, s := range steps {
 		if bytes.Contains(skipped, []byte(s.ID)) {
 			verdict.Skipped = append(verdict.Skipped, s.ID)
@@ -82,6 +85,7 @@ func Propose(tx *op.Tx, p objects.Proposal) (verdict objects.Verdict, _ error) {
 			verdict.Allowed = append(verdict.Allowed, s.ID)
 		}
 	}
+
 	return verdict, err
 }
 
@@ -132,21 +136,26 @@ func (in *input) addStored(tx *op.Tx) {
 		}
 		return
 	}
+
 	stored := id
 	if c := in.Mutation; c != nil && c.After.IsDraft() {
 		stored = c.Before.ID
 	}
+
 	if x, ok := objects.FindVersion(tx, stored, in.Version); ok {
 		objects.HashWork.Charge(tx, x.Size)
 		in.stored = new(x.UnmaskedText(tx))
 	}
+
 	if in.writes {
 		in.Mutation.ChargeParse(tx)
 	}
+
 	in.mask = v.Mask(id)
 	if feature.Effects.Enabled(tx) {
 		in.withheld = !reads || !objects.HasReadScope(v, id) || whole && in.mask != nil
 	}
+
 	if whole {
 		in.mask = nil
 	}

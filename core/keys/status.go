@@ -94,10 +94,12 @@ func Describe(v state.View, members []string) KeyringStatus {
 		Progress:   RotationProgress{DataKeys: e.DataKeys, Rewrapped: e.DataKeys - e.Remaining, Marked: e.Marked, Replaced: r.Replaced},
 		WaitingFor: []string{}, Epochs: []EpochStatus{}, Members: []MemberKeyring{}, Wrappers: describeWrappers(v, members),
 	}
+
 	needed, holders, retiring := e.Needed(), map[uint64][]string{}, false
 	for _, x := range needed {
 		holders[x.Number] = []string{}
 	}
+
 	for _, server := range slices.Sorted(slices.Values(members)) {
 		c := CopyOf(v, server)
 		m := MemberKeyring{NodeID: nodeOf(server), Fingerprint: c.Fingerprint, Outdated: slices.ContainsFunc(needed, func(x Epoch) bool { return !c.Holds(x) })}
@@ -109,25 +111,31 @@ func Describe(v state.View, members []string) KeyringStatus {
 			}
 			m.Outdated, retiring = m.Outdated || retired, retiring || retired
 		}
+
 		if m.Outdated {
 			out.WaitingFor = append(out.WaitingFor, m.NodeID)
 		} else if out.Fingerprint == "" {
 			out.Fingerprint = c.Fingerprint
 		}
+
 		out.Members = append(out.Members, m)
 	}
+
 	for _, number := range slices.Sorted(maps.Keys(holders)) {
 		out.Epochs = append(out.Epochs, EpochStatus{Epoch: number, State: e.stateOf(number), Members: holders[number]})
 	}
+
 	for _, server := range Rewriters(v, members) {
 		if !slices.Contains(out.WaitingFor, nodeOf(server)) {
 			out.WaitingFor = append(out.WaitingFor, nodeOf(server))
 		}
 	}
+
 	out.DueAt, _ = DueAt(v)
 	if Unrecoverable(v, members) {
 		out.Warnings = []string{NoRecovery}
 	}
+
 	switch {
 	case !feature.EpochKeys.Enabled(v):
 		out.State = Unconverted
@@ -144,6 +152,7 @@ func Describe(v state.View, members []string) KeyringStatus {
 	default:
 		out.State = Idle
 	}
+
 	return out
 }
 

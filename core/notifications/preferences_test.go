@@ -17,6 +17,7 @@ func TestPreferenceInputs(t *testing.T) {
 	for i := range many {
 		many[i] = fmt.Sprintf(`"t%d":{}`, i)
 	}
+
 	for _, c := range [][2]string{
 		{`{"topics":{"billing":{"in_app":"daily"}}}`, "/topics/billing/in_app"},
 		{`{"topics":{"billing":{"webhook":"daily"}}}`, "validation-failed"},
@@ -33,6 +34,7 @@ func TestPreferenceInputs(t *testing.T) {
 	} {
 		s.Expect("bob", set, c[0], c[1])
 	}
+
 	for _, want := range []string{
 		`{"topics":{"*":{"email":"off"},"security":{"email":"immediate"}},"daily_hour":0,"timezone":"Asia/Tokyo","quiet_hours":{"start":"22:00","end":"07:00"},"email":"none"}`,
 		`{"topics":{},"daily_hour":9,"timezone":"UTC","email":"none"}`,
@@ -46,5 +48,6 @@ func TestPreferenceInputs(t *testing.T) {
 			testkit.EqualText(t, string(reply.Output), want)
 		}
 	}
+
 	s.Verify()
 }

@@ -189,33 +189,42 @@ var Restore = op.NewCommand(Ops, op.Spec[RestoreInput, Object]{
 	if !ok {
 		return Object{}, op.NotFound()
 	}
+
 	if h.ErasedAt != 0 {
 		return Object{}, CheckErased(tx, h.ID)
 	}
+
 	if h.Lifecycle != Tombstoned && !h.Deletes {
 		return Object{}, fault.New(fault.IsolationViolation, "the object is not deleted, so it cannot be restored")
 	}
+
 	if f := tx.CheckVersion(h.Version, in.Version); f != nil {
 		return Object{}, f
 	}
+
 	if f := h.checkStated(tx, in.Version); f != nil {
 		return Object{}, f
 	}
+
 	if err := h.checkPermitted(tx); err != nil {
 		return Object{}, err
 	}
+
 	c := changeOf(h, change.Request, change.Restore)
 	c.from, c.reason = current(tx, h), reasonOf(tx, in.Reason, "")
 	if h.Lifecycle == Active { // a marked draft, named by its own ID
 		c.mark(tx)
 	}
+
 	if err := commit(tx, c); err != nil {
 		return Object{}, err
 	}
+
 	out := newObject(tx.View(), c.shown(), c.version, Recipient{})
 	if !feature.ReadChecks.Enabled(tx) && !tx.Decide("read", op.Read, op.Object(h.ID)).Allowed {
 		out.Data = nil
 	}
+
 	return out, nil
 })
 

@@ -331,17 +331,21 @@ func authorize(o *Operation, v View, in any) *Decision {
 	case v.Caller.deniedByImpersonation(o):
 		return &Decision{Visible: true, DeniedByImpersonation: true, AuditAction: ImpersonationDenied}
 	}
+
 	if d := cmp.Or(v.Caller.deniedToAgent(o), Ungranted(&v.Caller, o)); d != nil && !r.isImplied(d, v, in) {
 		return d
 	}
+
 	if r.kind == ruleSystem {
 		return &Decision{Allowed: v.Caller.ID == System}
 	}
+
 	if v.Branch() != "" && !r.issuesTokens() {
 		if d := authorizeInBranch(o, v, in); d != nil {
 			return d
 		}
 	}
+
 	switch d := r.decideSpecial(v, in); {
 	case d != nil:
 		return d
@@ -358,18 +362,22 @@ func authorize(o *Operation, v View, in any) *Decision {
 			return &d
 		}
 	}
+
 	d := granted()
 	d.ByPermission = r.kind == ruleHolds || r.kind == ruleMay
 	if r.rulesInHandler || r.exempt != "" && v.Caller.Holds(r.exempt) {
 		return d
 	}
+
 	target := TargetOf(o, in)
 	if tx, inCommand := v.Now.(*Tx); r.imposed && (!inCommand || feature.ImposedAccess.Enabled(tx)) {
 		target = Target{}
 	}
+
 	if rule, denied := v.Authorizer.DeniedByRule(v.Now, v.request(r.action, r.need, target)); denied {
 		return &Decision{Visible: true, DeniedBy: rule}
 	}
+
 	return d
 }
 
@@ -405,21 +413,26 @@ func declare(set *Set, kind Kind, typed typedSpec) *Operation {
 		IgnoresImpersonation: set.IgnoresImpersonation, credentials: set.Credentials, inOrgs: set.InOrgs, Templates: set.Templates, OAuth: set.OAuth,
 		Prepares: s.Prepare != nil, Secret: s.Assemble != nil, Screen: s.Screen, spec: s, typed: typed,
 	}
+
 	for _, option := range s.Options {
 		option(o)
 	}
+
 	if input, ok := s.Example.(Deprecated); ok {
 		o.Deprecated = input.Deprecation()
 	}
+
 	setAccess(o, s.Access)
 	o.TakesContent, o.ShowsContent = !o.Internal && o.Input.hasContent(), o.Output.hasContent()
 	if s.Relief || s.Cost == Free {
 		o.Cost = 0 // revocations must always be possible
 	}
+
 	o.Method, o.Path, _ = strings.Cut(s.Route, " ")
 	if kind != KindCommand {
 		o.Input = o.Input.withFilters(strings.HasPrefix(s.Route, "GET "))
 	}
+
 	cursor, ok := o.Input.Field("cursor")
 	o.Paged, o.IsRaw = ok && cursor.Query, out == reflect.TypeFor[Raw]()
 	_, o.ETagged = o.Result.(interface{ ETagVersion() uint64 })

@@ -219,6 +219,7 @@ func TestReferencesStandForWholeIDsOnly(t *testing.T) {
 			if f != nil {
 				t.Fatal(f)
 			}
+
 			for _, level := range []uint64{feature.WorkBudget.Level() - 1, feature.WorkBudget.Level()} {
 				got, f := op.Resolve(probe.Operation, v, earlier, level)
 				if (f == nil) != row.ok {

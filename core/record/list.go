@@ -77,26 +77,32 @@ func (s *Store[R]) selected(v *op.View, in *Selection, all bool) iter.Seq[*R] {
 	case all:
 		return s.Table.After(v, after)
 	}
+
 	seesAll := func(scope urn.ID) bool { return owned.Record{ScopeID: scope}.Allows(v, s.See&^owned.Owner) }
 	if in.ScopeID != "" {
 		scopes = []urn.ID{in.ScopeID}
 	}
+
 	var sections []state.Section[R]
 	for _, scope := range scopes {
 		if _, some := state.First(s.byScope.After(v, after, scope)); some && seesAll(scope) {
 			sections = append(sections, s.byScope.Section(scope))
 		}
 	}
+
 	if s.See&owned.Owner != 0 && !seesAll(in.ScopeID) {
 		sections = append(sections, s.byOwner.Section(string(v.Caller.ID)))
 	}
+
 	orgs := in.Orgs
 	if in.All && s.See&owned.OrgOwner != 0 && feature.OrgOwnerAccess.Enabled(v.Now) {
 		orgs = owned.Orgs(v)
 	}
+
 	for _, org := range orgs {
 		sections = append(sections, s.byOrg.Section(org))
 	}
+
 	return func(yield func(*R) bool) {
 		if len(orgs) > 0 { // the rows that byOrg lacks come first
 			for r := range s.Table.After(v, after) {

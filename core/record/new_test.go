@@ -118,17 +118,21 @@ func TestExampleInTheManual(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	if n := bytes.Count(file, []byte("\n")); n >= 150 {
 		t.Errorf("the example has %d lines", n)
 	}
+
 	page, err := os.ReadFile("../../docs/architecture.md")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	quote := regexp.MustCompile("(?s)\\*\\*A kind of record.*?```go\n(.*?)```").FindSubmatch(page)
 	if quote == nil {
 		t.Fatal("docs/architecture.md does not show the example")
 	}
+
 	for part := range bytes.SplitSeq(quote[1], []byte("\n\n")) {
 		if !bytes.Contains(file, part) {
 			t.Errorf("the example does not contain\n%s", part)

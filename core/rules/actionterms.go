@@ -60,13 +60,16 @@ func interpret(v *op.View, kind string, raw op.JSON) (op.JSON, *fault.Fault) {
 	if len(raw) == 0 || !controlsAccess(kind) && kind != limits && !hides {
 		return raw, nil
 	}
+
 	all, f := canon.Parse(raw)
 	if f != nil {
 		return nil, f
 	}
+
 	if f := known(v, all); f != nil {
 		return nil, f
 	}
+
 	if action, ok := all.Get(attributeNames[attrAction]); ok {
 		var actions []string
 		for _, e := range elements(action) {
@@ -74,6 +77,7 @@ func interpret(v *op.View, kind string, raw op.JSON) (op.JSON, *fault.Fault) {
 		}
 		all = all.With(attributeNames[attrAction], texts(slicesx.SortUnique(actions)))
 	}
+
 	return all.Append(nil), nil
 }
 
@@ -96,16 +100,20 @@ func known(v *op.View, conditions canon.Value) *fault.Fault {
 					why = "requires feature level 12; upgrade all nodes, then run weir db migrate"
 				}
 			}
+
 			if why == "" {
 				continue
 			}
+
 			at := "/" + m.Name
 			if m.Value.Kind == canon.Array {
 				at += "/" + strconv.Itoa(i)
 			}
+
 			return invalidCondition(at, why)
 		}
 	}
+
 	return nil
 }
 

@@ -187,11 +187,13 @@ func (b *Binding) setActive(tx *op.Tx, rule *row, active bool) error {
 			return err
 		}
 	}
+
 	if active {
 		b.Lifecycle, b.BoundAt, b.BoundBy, b.UnboundAt, b.UnboundBy = Active, tx.Time(), tx.Caller.ID, 0, ""
 	} else {
 		b.Lifecycle, b.UnboundAt, b.UnboundBy = Archived, tx.Time(), tx.Caller.ID
 	}
+
 	b.Version++
 	bindings.Put(tx.Tx, b)
 	if !controlsAccess(rule.Type) {
@@ -209,6 +211,7 @@ func (b *Binding) setActive(tx *op.Tx, rule *row, active bool) error {
 		rule.delist(tx, b.target())
 		return rule.indexRetention(tx, !active)
 	}
+
 	kind := slices.Index(targets, b.TargetType)
 	r := loadTargetRules(tx, b.target())
 	if active {
@@ -221,6 +224,7 @@ func (b *Binding) setActive(tx *op.Tx, rule *row, active bool) error {
 		r.Rules = slices.DeleteFunc(slices.Clone(r.Rules), func(id urn.ID) bool { return id == b.RuleID })
 		updateCounts(tx, func(t *counts) { t.Bound[kind]-- })
 	}
+
 	r.save(tx)
 	return nil
 }

@@ -122,19 +122,23 @@ func parse(raw []byte, level uint64) (conditions, *fault.Fault) {
 	if len(raw) == 0 {
 		return nil, nil
 	}
+
 	v, f := canon.Parse(raw)
 	if f != nil {
 		return nil, f
 	}
+
 	if v.Kind != canon.Object {
 		return nil, invalidCondition("", "must be an object")
 	}
+
 	names := attributeNames[1:]
 	if !feature.StageConditions.EnabledAt(level) {
 		names = attributeNames[1:attrStage]
 	} else if !feature.PathConditions.EnabledAt(level) {
 		names = attributeNames[1:attrPaths]
 	}
+
 	var cs conditions
 	for _, m := range v.Members {
 		a := slices.Index(names, m.Name) + 1
@@ -147,6 +151,7 @@ func parse(raw []byte, level uint64) (conditions, *fault.Fault) {
 		}
 		cs = append(cs, c)
 	}
+
 	slices.SortFunc(cs, func(a, b condition) int { return cmp.Compare(a.Attribute, b.Attribute) })
 	return cs, cs.checkPaths()
 }

@@ -22,16 +22,19 @@ func FuzzConditions(f *testing.F) {
 	} {
 		f.Add([]byte(s))
 	}
+
 	f.Fuzz(func(t *testing.T, raw []byte) {
 		cs, bad := parse(raw, feature.PathConditions.Level())
 		if bad != nil {
 			return
 		}
+
 		form := cs.json()
 		again, bad := parse(form, feature.PathConditions.Level())
 		if bad != nil || !bytes.Equal(again.json(), form) {
 			t.Errorf("%q has the form %s, which reads as %s, %v", raw, form, again.json(), bad)
 		}
+
 		for _, c := range cs {
 			if len(c.AnyOf) == 0 || !slices.IsSorted(c.AnyOf) {
 				t.Errorf("%q gives %+v", raw, c)
@@ -51,25 +54,31 @@ func TestOrderNeverMatters(t *testing.T) {
 		random.Shuffle(len(list), func(i, j int) { list[i], list[j] = list[j], list[i] })
 		return list[:1+random.IntN(len(list))]
 	}
+
 	for n := range 5000 {
 		// Writing the JSON by hand uses the random iteration order of the map.
 		given := map[string][]string{}
 		if random.IntN(2) == 0 {
 			given["action"] = some(words)
 		}
+
 		if random.IntN(2) == 0 {
 			given["principal_kind"] = some(kinds)
 		}
+
 		if random.IntN(2) == 0 {
 			given["object_type"] = some(kinds)
 		}
+
 		if random.IntN(3) == 0 {
 			given["role"] = some([]string{"viewer", "editor", "owner"})
 		}
+
 		f := (&Request{Action: words[n%5], PrincipalKind: kinds[n%4], ObjectType: kinds[(n/4)%4]}).facts()
 		if random.IntN(2) == 0 {
 			f[attrRole] = some([]string{"viewer", "editor", "owner"})
 		}
+
 		var form string
 		var holds bool
 		for try := range 4 {
@@ -84,6 +93,7 @@ func TestOrderNeverMatters(t *testing.T) {
 				t.Fatalf("%v: %s and %v, then %s and %v", given, form, holds, cs.json(), cs.hold(&f))
 			}
 		}
+
 		if want := model(given, &f); holds != want {
 			t.Fatalf("%v with %v: %v, want %v", given, f, holds, want)
 		}

@@ -62,29 +62,36 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Rule]{
 	if f == nil {
 		f = content.setEffects(in.Type, in.Effects)
 	}
+
 	if f != nil {
 		return Rule{}, f
 	}
+
 	r := &row{
 		ID: tx.NewID(urn.PrefixRule), Name: in.Name, Description: in.Description, Type: in.Type, ScopeID: in.ScopeID, ObjectID: in.ObjectID,
 		Body: content, Lifecycle: Active, CreatedAt: tx.Time(), CreatedBy: tx.Caller.ID,
 		MayCoverFiles: in.Type == TypeRetention && feature.FileRetention.Enabled(tx),
 	}
+
 	if err := r.checkHome(tx); err != nil {
 		return Rule{}, err
 	}
+
 	if f := content.checkExemptScope(tx, ""); f != nil {
 		return Rule{}, f
 	}
+
 	e, f := registry.Register(tx, urn.URN{Kind: "rule", Namespace: "rules", Name: string(r.ID), Version: 1}, Entity, r.ID)
 	if f != nil {
 		return Rule{}, f
 	}
+
 	r.EntryID = e.ID
 	r.append(tx, "created")
 	if err := r.put(tx, nil); err != nil {
 		return Rule{}, err
 	}
+
 	r.record(tx, "rule_change", nil)
 	return r.output(tx), nil
 })

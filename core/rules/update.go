@@ -45,28 +45,35 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Rule]{
 	if err != nil {
 		return Rule{}, err
 	}
+
 	if r.Lifecycle != Active {
 		return Rule{}, notActive()
 	}
+
 	if f := tx.CheckVersion(r.Version, in.Version); f != nil {
 		return Rule{}, f
 	}
+
 	before := *r
 	content, f := in.over(r, tx.FeatureLevel())
 	if f != nil {
 		return Rule{}, f
 	}
+
 	if content.equal(&r.Body) {
 		return r.output(tx), nil
 	}
+
 	if f := content.checkExemptScope(tx, r.Body.exemptScope()); f != nil {
 		return Rule{}, f
 	}
+
 	r.Body = content
 	r.append(tx, in.Reason)
 	if err := r.put(tx, &before); err != nil {
 		return Rule{}, err
 	}
+
 	r.record(tx, "rule_change", &before)
 	return r.output(tx), nil
 })

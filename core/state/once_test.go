@@ -59,6 +59,7 @@ func TestWorkBesideTheBudget(t *testing.T) {
 			return visible
 		})
 	}
+
 	for name, c := range map[string]struct {
 		work func(tx *state.Tx)
 		// fitting is how often the work fits after most of the budget was used; at most 3 are tried.
@@ -160,6 +161,7 @@ func TestHiddenTargetsAreChargedInBlocks(t *testing.T) {
 		})
 		return n
 	}
+
 	if missing, hidden, costly := fitting(0), fitting(40), fitting(1000); missing != hidden || hidden < 2000 || costly > 100 {
 		t.Errorf("%d missing targets fit, %d hidden ones and %d costly ones", missing, hidden, costly)
 	}

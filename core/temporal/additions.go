@@ -16,13 +16,16 @@ func (r *rollback) checkAdditions(s *step, past state.View) *fault.Fault {
 	if !feature.RollbackAdditions.Enabled(r.tx) || r.in.Mode == Overwrite || len(s.entries) == 0 || s.original != nil {
 		return nil
 	}
+
 	if s.tooLarge {
 		return s.conflict(tooManyAdditions)
 	}
+
 	search := &op.AdditionSearch{
 		Tx: r.tx, Before: past, Creator: s.entries[len(s.entries)-1].ActorID, Restores: r.restoresObject,
 		MaxWork: min(r.tx.Work()+maxAdditionWork, state.Budget), // the rest of the first item's budget is for the steps
 	}
+
 	for additions := range op.Declared[op.Additions](r.tx) {
 		if additions.Entity != s.entity.Name || !additions.Find(search, s.id) {
 			continue
@@ -33,6 +36,7 @@ func (r *rollback) checkAdditions(s *step, past state.View) *fault.Fault {
 		}
 		return s.conflict(additions.Reason)
 	}
+
 	return nil
 }
 

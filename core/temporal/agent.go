@@ -54,6 +54,7 @@ func (r *rollback) decideAsAuthor(t target, e *chain.Entry) op.Decision {
 	if e == nil || r.in.Mode == Overwrite || urn.ID(fact(e, op.FactOnBehalfOf)) != r.tx.Caller.ID || fact(e, op.FactImpersonation) != "" {
 		return op.Decision{}
 	}
+
 	state.Charge(r.tx, conflictWork)
 	before, existed := t.outline(r.tx.Past(e.Revision - 1))
 	after, _ := t.outline(r.tx.Past(e.Revision))
@@ -76,9 +77,11 @@ func (r *rollback) decideAsAuthor(t target, e *chain.Entry) op.Decision {
 	default:
 		return op.Decision{}
 	}
+
 	d := t.decide(r.view, action, []op.Right{right})
 	if d.Allowed && e.Entity == op.EntityObject && right.Level == op.Write && feature.EditorUndo.Enabled(r.tx) {
 		r.edits.ofAgents[t] = true
 	}
+
 	return d
 }

@@ -47,11 +47,13 @@ func (in *CreateInput) findOwnChanges(v *op.View) (sequences []uint64) {
 	if !feature.EditorUndo.Enabled(v) || v.Caller.Agent != nil || in.Mode == Overwrite {
 		return nil
 	}
+
 	merges := in.mergesOfStep(v.Now)
 	filter, belongs := in.wholeRequest(v)
 	if belongs == nil || in.Cursor != "" && merges == nil {
 		return nil
 	}
+
 	filter.ActorID, filter.Outcome = v.Caller.ID, chain.OK
 	var rest uint64
 	more := true
@@ -64,9 +66,11 @@ func (in *CreateInput) findOwnChanges(v *op.View) (sequences []uint64) {
 			return len(sequences) <= maxLooked
 		})
 	}
+
 	if more || len(sequences) > maxLooked {
 		return nil
 	}
+
 	slices.Reverse(sequences)
 	return sequences
 }

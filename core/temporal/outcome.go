@@ -30,6 +30,7 @@ func (r *rollback) recordStep(s *step) *reversal {
 		Entity: s.entity.Name, ID: s.id, Sequence: r.tx.Head().Sequence + uint64(len(r.tx.Records())) + 1, Revision: r.tx.Revision(),
 		From: r.sizeAt(s.base), Base: s.base, By: r.tx.Caller.ID, ByActor: r.tx.Delegate(), At: r.tx.Time(), Reason: r.in.Reason, KeptOwner: s.keptOwner,
 	}
+
 	facts := []fault.Member{{Name: "from_sequence", Value: row.From}, {Name: "to_sequence", Value: row.Sequence - 1}}
 	if n := len(s.entries); n > 0 {
 		oldest := s.entries[n-1]
@@ -37,32 +38,41 @@ func (r *rollback) recordStep(s *step) *reversal {
 		facts = append(facts, fault.Member{Name: "rolled_back_trace_id", Value: string(oldest.ID)},
 			fault.Member{Name: "rolled_back_action", Value: oldest.Action})
 	}
+
 	if s.after.ObjectID != "" && feature.RollbackSelections.Enabled(r.tx) {
 		facts = append(facts, fault.Member{Name: audit.FactObject, Value: string(s.after.ObjectID)})
 	}
+
 	if o, ok := s.after.State.(objects.Object); ok && o.ParentID != "" {
 		facts = append(facts, fault.Member{Name: objects.FactParent, Value: string(o.ParentID)})
 	}
+
 	if r.in.RequestID != "" {
 		facts = append(facts, fault.Member{Name: FactRequest, Value: r.in.RequestID})
 	}
+
 	if r.in.ActorID != "" {
 		facts = append(facts, fault.Member{Name: factActor, Value: string(r.in.ActorID)})
 	}
+
 	if s.after.OrgID != "" {
 		facts = append(facts, fault.Member{Name: "org_id", Value: string(s.after.OrgID)})
 	}
+
 	if r.in.Reason != "" {
 		facts = append(facts, fault.Member{Name: "reason", Value: r.in.Reason})
 	}
+
 	if s.isReferrer {
 		facts = append(facts, referrerFacts(r.tx.Caller.Actor())...)
 	}
+
 	facts = append(facts, s.mergeFacts()...)
 	row.TraceID = r.tx.RecordWithID(op.Record{
 		Action: "rollback", Entity: s.entity.Name, TargetType: s.after.Type, TargetID: s.id,
 		ScopeID: s.after.ScopeID, Before: s.before.AuditValue(), After: s.after.AuditValue(), Metadata: facts, ByCluster: s.isReferrer,
 	})
+
 	reversals.Insert(r.tx.Tx, row)
 	return row
 }

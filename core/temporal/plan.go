@@ -77,6 +77,7 @@ func (r *rollback) planEntries() error {
 		}
 		return system.MissingTarget(r.view, "rollback", op.Target{Entity: audit.EntityAudit, ID: r.in.EntryID})
 	}
+
 	r.root = sequence
 	r.contentOnly = r.contentOnly && r.changedContent(sequence)
 	all := []uint64{sequence}
@@ -84,6 +85,7 @@ func (r *rollback) planEntries() error {
 		!references.IsCascaded(state.OrZero(audit.EntryAt(r.tx, sequence))) {
 		all[0] = audit.FirstOfCommand(r.tx, sequence)
 	}
+
 	for i := 0; r.in.Cascade && i < len(all); i++ {
 		for child := range audit.Children(r.tx, all[i]) {
 			all = append(all, child)
@@ -92,6 +94,7 @@ func (r *rollback) planEntries() error {
 			}
 		}
 	}
+
 	slices.Sort(all)
 	slices.Reverse(all)
 	for _, n := range all {
@@ -99,6 +102,7 @@ func (r *rollback) planEntries() error {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -166,6 +170,7 @@ func (r *rollback) planEntry(sequence uint64) error {
 	if !ok {
 		return op.NotFound()
 	}
+
 	t, f := find(r.tx.Catalog, e.Entity, string(e.TargetID))
 	declared := f == nil
 	followsRoot := !r.in.selects() && sequence != r.root && references.IsCascaded(e)
@@ -173,12 +178,14 @@ func (r *rollback) planEntry(sequence uint64) error {
 		state.Charge(r.tx, entryWork)
 		return nil
 	}
+
 	var visible bool
 	state.ChargeIfVisible(r.tx, func() bool {
 		state.Charge(r.tx, entryWork)
 		visible = r.visible(e) || declared && t.maySelect(r.view, r.contentOnly || partOf(e) != "")
 		return visible
 	})
+
 	if !visible {
 		switch {
 		case sequence != r.root:
@@ -188,6 +195,7 @@ func (r *rollback) planEntry(sequence uint64) error {
 		}
 		return op.DeniedAsNotFound("rollback", op.Target{Entity: audit.EntityAudit, ID: e.ID}, op.Decision{})
 	}
+
 	if change, why := r.irreversible(e, declared); why != nil {
 		switch {
 		case r.in.selects():
@@ -200,13 +208,16 @@ func (r *rollback) planEntry(sequence uint64) error {
 		}
 		return r.deny(why, e)
 	}
+
 	if r.contentOnly && partOf(e) == "" && (!t.holdsContent() || changesHolder(e.Action)) {
 		r.skip("it changed access rights or settings, which content_only keeps", e)
 		return nil
 	}
+
 	if r.isForeign(e) {
 		return r.deny(denial(t.opTarget(), onlyOwn), e)
 	}
+
 	if r.isFollower(e) {
 		r.blocked[e] = t
 	} else if err := r.checkRights(t, e); err != nil {
@@ -215,9 +226,11 @@ func (r *rollback) planEntry(sequence uint64) error {
 		}
 		r.blocked[e] = t
 	}
+
 	if (r.in.selects() || r.in.Cascade) && references.HasCascade(r.tx, e) {
 		r.roots = append(r.roots, e)
 	}
+
 	return r.addToStep(t.rollbackTarget(r.tx), e)
 }
 
@@ -229,13 +242,16 @@ func (r *rollback) addToStep(t target, e *chain.Entry) error {
 	if f != nil {
 		return r.deny(f, e)
 	}
+
 	if by != nil {
 		r.skip(RolledBackBy+string(by.TraceID), e)
 		return nil
 	}
+
 	if feature.RollbackSelections.Enabled(r.tx) {
 		back.undo(e.Sequence)
 	}
+
 	s := r.byID[t]
 	switch {
 	case s != nil:
@@ -248,6 +264,7 @@ func (r *rollback) addToStep(t target, e *chain.Entry) error {
 		s = &step{target: t}
 		r.byID[t], r.steps = s, append(r.steps, s)
 	}
+
 	r.undoesMerge = r.undoesMerge || partOf(e) != ""
 	s.entries, s.base = append(s.entries, e), r.in.base(e)
 	return nil

@@ -118,6 +118,7 @@ func (r *rollback) run() error {
 	if err := r.checkAgent(); err != nil {
 		return err
 	}
+
 	plan := r.planRestore
 	switch {
 	case r.in.selects():
@@ -125,43 +126,54 @@ func (r *rollback) run() error {
 	case r.in.EntryID != "":
 		plan = r.planEntries
 	}
+
 	if err := plan(); err != nil {
 		return err
 	}
+
 	r.permitted = nil
 	if r.undoesMerge {
 		r.tx.ManyKeys, r.tx.ManyBytes = true, true
 	}
+
 	apply := r.applySteps
 	if r.in.DryRun && feature.RollbackSelections.Enabled(r.tx) {
 		apply = r.previewSteps
 	}
+
 	if err := apply(); err != nil {
 		return err
 	}
+
 	if err := r.checkWhole(); err != nil {
 		return err
 	}
+
 	if len(r.rolledBack)+len(r.skipped) == 0 && len(r.denied) > 0 && !r.listsDenials() {
 		return r.first
 	}
+
 	r.markEndedShares()
 	r.record()
 	r.warnOfCascades()
 	if err := r.restoreReferrers(); err != nil {
 		return err
 	}
+
 	if err := r.applyFollowers(); err != nil {
 		return err
 	}
+
 	if r.left.root != 0 && !r.in.selects() {
 		return r.tooManyEntries(maxEntries)
 	}
+
 	if r.in.DryRun { // the pipeline checks the real one
 		if f := quota.EnforceStored(r.tx); f != nil {
 			return f
 		}
 	}
+
 	return r.checkPreview()
 }
 
@@ -183,21 +195,26 @@ func (r *rollback) applySteps() error {
 			if err == nil {
 				continue
 			}
+
 			if unique.IsTaken(err) || blob.IsTaken(err) {
 				s.taken, taken = err, append(taken, s)
 				continue
 			}
+
 			if !feature.RollbackSelections.Enabled(r.tx) {
 				if err := r.deny(err, s.entries...); err != nil {
 					return err
 				}
 				continue
 			}
+
 			failed, errs = append(failed, s), append(errs, err)
 		}
+
 		if err := r.exchange(taken); err != nil {
 			return err
 		}
+
 		if len(failed) == len(left) {
 			for i, s := range failed {
 				if err := r.deny(errs[i], s.entries...); err != nil {
@@ -206,6 +223,7 @@ func (r *rollback) applySteps() error {
 			}
 			return nil
 		}
+
 		slices.Reverse(failed)
 		left = failed
 	}
@@ -301,15 +319,18 @@ func (r *rollback) checkConflict(s *step) *fault.Fault {
 	if r.in.Mode == Overwrite || len(s.entries) == 0 || s.original != nil {
 		return nil
 	}
+
 	view, upto := r.view.View, uint64(newestEntry)
 	rolledBack := r.lookback(s.target).some
 	if !rolledBack {
 		upto = 0
 	}
+
 	for i, e := range s.entries {
 		if i > 0 && e.Revision == s.entries[i-1].Revision && feature.RollbackSelections.Enabled(r.tx) {
 			continue // one command changed it twice
 		}
+
 		if i > 0 {
 			before := s.entries[i-1].Revision - 1
 			view = r.tx.Past(before)
@@ -317,15 +338,18 @@ func (r *rollback) checkConflict(s *step) *fault.Fault {
 				upto = r.sizeAt(before)
 			}
 		}
+
 		state.Charge(r.tx, conflictWork)
 		alike, f := s.unchangedSince(r.tx, e.Revision, upto, view, r.keepsOwner(s))
 		if f != nil {
 			return f
 		}
+
 		if !alike {
 			return s.conflict(fmt.Sprintf(changedSince, s.entity.Name))
 		}
 	}
+
 	return nil
 }
 

@@ -83,25 +83,31 @@ func (in request) find(v *op.View) (*Selection, error) {
 	if f != nil {
 		return nil, f
 	}
+
 	at, f := parsePosition(next)
 	if f != nil {
 		return nil, f
 	}
+
 	if left.root != 0 && !feature.ObjectReferences.Enabled(v) {
 		return nil, foreignCursor()
 	}
+
 	s := &selector{view: v, in: &in, visible: audit.Visible(v), readable: map[target]bool{}, newest: map[target]*changes{}, seenRoots: map[urn.ID]bool{}}
 	// The result must not reveal what is shared into a scope that the caller cannot see.
 	if scope, f := find(v.Catalog, op.EntityScope, string(in.ScopeID)); in.ScopeID != "" && (f != nil || !s.mayRead(scope)) {
 		return s.next(at), nil
 	}
+
 	if left.root != 0 {
 		return &Selection{Sequences: s.findRoots(left), NextCursor: next}, nil
 	}
+
 	s.walk(at.before, func(e *chain.Entry) bool {
 		s.add(e)
 		return s.count < maxSelected
 	})
+
 	return s.next(at), nil
 }
 

@@ -276,12 +276,14 @@ func revertProjection(tx *op.Tx, p, was *Projection) error {
 		was = &Projection{Level: p.Level}
 		was.setRevoked(tx)
 	}
+
 	scope, _ := Find(tx, p.ScopeID)
 	object, ok := objects.Find(tx, p.ObjectID)
 	terms, err := p.termsAfterRevert(tx, scope, was)
 	if err != nil {
 		return err
 	}
+
 	was = new(*was)
 	was.setTerms(terms)
 	switch {
@@ -320,15 +322,18 @@ func revertProjection(tx *op.Tx, p, was *Projection) error {
 		}
 		verdict.RecordLater(tx, p.ID)
 	}
+
 	if was.Live() && !p.Live() {
 		p.setShared(tx)
 	}
+
 	p.setTerms(terms)
 	p.Status = was.Status
 	p.RevokedAt, p.RevokedBy, p.RevokedByActor = was.RevokedAt, was.RevokedBy, was.RevokedByActor
 	if !p.Live() && feature.LastingHolds.Enabled(tx) { // an earlier time would take the object out of a hold on the scope
 		p.setRevoked(tx)
 	}
+
 	p.put(tx)
 	return nil
 }

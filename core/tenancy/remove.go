@@ -60,18 +60,22 @@ func end(tx *op.Tx, in RemoveInput, left bool) error {
 	if !ok {
 		return op.NotFound()
 	}
+
 	if scope.Kind == KindOrg {
 		return endInOrg(tx, scope, in, left)
 	}
+
 	var ending []*Membership
 	for _, m := range Held(tx, in.ID, in.PrincipalID) {
 		if m.Status != StatusRevoked && !m.expired(tx.Time()) && (in.Role == "" || m.Role == in.Role) {
 			ending = append(ending, m)
 		}
 	}
+
 	if len(ending) == 0 {
 		return nil
 	}
+
 	active, err := checkFrozen(tx, in.ID, func() error {
 		if left && feature.Leaving.Enabled(tx) {
 			return nil
@@ -84,6 +88,7 @@ func end(tx *op.Tx, in RemoveInput, left bool) error {
 	if err != nil {
 		return err
 	}
+
 	for _, m := range ending { // an error undoes the earlier ones
 		if left {
 			err = m.leave(tx, scope)
@@ -96,6 +101,7 @@ func end(tx *op.Tx, in RemoveInput, left bool) error {
 			return err
 		}
 	}
+
 	return nil
 }
 

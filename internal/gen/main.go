@@ -22,14 +22,17 @@ func files(root string) ([]file, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	checksPage, err := checks(core.NewWiring().Objects)
 	if err != nil {
 		return nil, err
 	}
+
 	erasurePage, err := withRemainingTexts(root)
 	if err != nil {
 		return nil, err
 	}
+
 	all := []file{
 		{"docs/reference/go.md", goPage},
 		{"docs/reference/faults.md", faults()},
@@ -39,9 +42,11 @@ func files(root string) ([]file, error) {
 		{"deploy/weir.conf.sample", setting.Sample()},
 		{"deploy/prometheus/weir.rules.yml", rules()},
 	}
+
 	for _, b := range boards {
 		all = append(all, file{"deploy/grafana/" + b.name + ".json", dashboard(b)})
 	}
+
 	return append(all, operations(core.Sets())...), nil
 }
 

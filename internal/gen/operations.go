@@ -75,6 +75,7 @@ func operation(b *strings.Builder, o *op.Operation) {
 	if o.Doc != "" {
 		b.WriteString(" " + o.Doc)
 	}
+
 	fmt.Fprintf(b, "\n\n```\n%s %s\n%s\n```\n\n", o.Method, o.Path, sample.Line(o))
 	facts := [][2]string{
 		{"also", code(o.Aliases)},
@@ -85,11 +86,13 @@ func operation(b *strings.Builder, o *op.Operation) {
 		{"faults", code(slicesx.Strings(o.Faults))},
 		{"undone by", o.Undo.String()},
 	}
+
 	for _, f := range facts {
 		if f[1] != "" {
 			fmt.Fprintf(b, "- %s: %s\n", f[0], f[1])
 		}
 	}
+
 	if len(o.Input.Fields) > 0 {
 		b.WriteString("\n| input | in | type | |\n|---|---|---|---|\n")
 		for _, f := range o.Input.Fields {
@@ -98,6 +101,7 @@ func operation(b *strings.Builder, o *op.Operation) {
 			}
 		}
 	}
+
 	if raw, err := op.Marshal(o.Result); err == nil && !o.IsRaw && len(o.Output.Fields) > 0 {
 		fmt.Fprintf(b, "\n```json\n%s\n```\n", raw)
 	}

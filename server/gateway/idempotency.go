@@ -105,6 +105,7 @@ func (v *validator) inputDigest(c *command, call *op.Call, org urn.ID) (digest [
 	for i := range c.inputs {
 		size += c.inputs[i].MinSize() + spareBytes
 	}
+
 	message := make([]byte, 0, size)
 	for i, o := range c.ops {
 		message = appendPart(message, o.Name)
@@ -112,16 +113,20 @@ func (v *validator) inputDigest(c *command, call *op.Call, org urn.ID) (digest [
 		message = c.inputs[i].Append(binary.BigEndian.AppendUint64(message, 0))
 		binary.BigEndian.PutUint64(message[at-8:], uint64(len(message)-at))
 	}
+
 	message = binary.BigEndian.AppendUint64(message, call.Precondition())
 	if call.Stored != nil {
 		message = appendPart(message, call.Stored.SHA256)
 	}
+
 	if org != "" {
 		message = appendPart(message, string(org))
 	}
+
 	if branch := call.Trace.EnvironmentID; branch.IsBranch() {
 		message = appendPart(message, string(branch))
 	}
+
 	key := deriveKey(call.IdempotencyKey, digestLabel)
 	digest = canon.HMAC(key[:], message)
 	short := len(call.IdempotencyKey) < minSecretKey
@@ -133,6 +138,7 @@ func (v *validator) inputDigest(c *command, call *op.Call, org urn.ID) (digest [
 			return keyed(v.environment.keys, digestLabel, string(digest[:]))
 		}
 	}
+
 	return digest, nil
 }
 

@@ -77,6 +77,7 @@ func TestChangeMayKeepAKey(t *testing.T) {
 	key := func(scopes ...keyscope.Scope) string {
 		return do(t, apikey.Create.Call, admin, apikey.CreateInput{PrincipalID: "root", Name: "ci", Scopes: scopes}).Token
 	}
+
 	old, other, blind := key(), key(), key("object.update")
 	data := fmt.Sprintf(`{"header":"Bearer %s"}`, old)
 	note := do(t, objects.Create.Call, admin, objects.CreateInput{Type: "note", Data: op.JSON(data)}).ID
@@ -84,15 +85,18 @@ func TestChangeMayKeepAKey(t *testing.T) {
 	for level := feature.Secrets.Level(); level <= system.Level; level++ {
 		do(t, system.RaiseLevel.Call, admin, system.RaiseLevelInput{Level: level})
 	}
+
 	call := func(o *op.Operation, token, format string, args ...any) *op.Call {
 		return &op.Call{Op: o.Name, Input: fmt.Appendf(nil, format, args...), Token: token}
 	}
+
 	const put = `{"id":%q,"data":{"n":1,"key":%q}}`
 	keeps := call(objects.Update.Operation, s.Root, put, note, old)
 	adds := call(objects.Update.Operation, s.Root, put, clean, old)
 	batch := func(a, b *op.Call) *op.Call {
 		return &op.Call{Op: op.Batch, Items: []op.Item{{Op: a.Op, Input: a.Input}, {Op: b.Op, Input: b.Input}}, Token: s.Root}
 	}
+
 	for _, c := range []struct {
 		name    string
 		call    *op.Call
@@ -112,9 +116,11 @@ func TestChangeMayKeepAKey(t *testing.T) {
 			t.Errorf("%s: %v", c.name, err)
 		}
 	}
+
 	out := do(t, portable.Import.Call, admin, portable.ImportInput{Items: []portable.ImportItem{
 		{ID: note, Type: "note", Data: op.JSON(data)}, {ID: clean, Type: "note", Data: op.JSON(data)}, {Type: "note", Data: op.JSON(data)},
 	}})
+
 	if got := out.Items; got[0].Error != nil || got[1].Error == nil || got[2].Error == nil {
 		t.Errorf("an import: %+v", got)
 	}

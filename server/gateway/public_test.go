@@ -190,6 +190,7 @@ func TestBearersUseUpOnlyTheirOwnBudgets(t *testing.T) {
 			for i := range calls {
 				calls[i] = row.bearer(s)
 			}
+
 			s.Clock.Advance(30 * time.Minute) // the owner's budgets are whole again
 			limit := map[string]int{"max_write_bytes_per_hour": 80_000, "max_read_audit_bytes_per_hour": 20_000, "max_upload_bytes_per_hour": 80_000}[row.setting]
 			s.must(s.call(s.Root, "cluster.configure", `{%q:%d}`, row.setting, limit))
@@ -298,6 +299,7 @@ func TestPublicCredentialsHaveQueuesOfTheirOwn(t *testing.T) {
 					t.Errorf("%s: queues %v, %v", row.call.Op, s.queues, err)
 				}
 			}
+
 			s.Close()
 			var members []string
 			for _, data := range s.Entries {
@@ -309,6 +311,7 @@ func TestPublicCredentialsHaveQueuesOfTheirOwn(t *testing.T) {
 					members = append(members, c.Operation())
 				}
 			}
+
 			if (len(members) > 0) != (level == feature.WorkBudget.Level()) {
 				t.Errorf("commands with new members: %v", members)
 			}

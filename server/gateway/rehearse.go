@@ -98,6 +98,7 @@ func (r *rehearsals) takeTurns(ctx context.Context, c *command) error {
 	if r.ticket != nil || !r.mayTakeTurns(c) || !r.needed && !r.turns.contended(c.objects()) {
 		return nil
 	}
+
 	var writable []urn.ID
 	var tenant string
 	err := r.environment.states.read(ctx, func(s *openState) error {
@@ -113,10 +114,12 @@ func (r *rehearsals) takeTurns(ctx context.Context, c *command) error {
 	if err != nil || len(writable) == 0 {
 		return err
 	}
+
 	done, err := r.turns.admit(tenant)
 	if err != nil {
 		return err
 	}
+
 	defer done()
 	r.ticket = r.turns.join(writable, r.needed)
 	return r.ticket.wait(ctx)

@@ -63,6 +63,7 @@ func (v *validator) command(ctx context.Context, call *op.Call, caller op.Caller
 			return nil, err
 		}
 	}
+
 	batch, n := len(call.Items) > 0, max(len(call.Items), 1)
 	c := &command{
 		entry: entry.Command{
@@ -74,9 +75,11 @@ func (v *validator) command(ctx context.Context, call *op.Call, caller op.Caller
 	if caller.ID == "" && call.Queue == "" {
 		c.entry.Queue = networkTenant + network(call.Address)
 	}
+
 	if caller.Impersonation != nil {
 		c.entry.Impersonation = caller.Impersonation.ID
 	}
+
 	c.entry.ByFileLink = caller.ByFileLink && v.available.states.enabled(ctx, feature.PublicBudgets)
 	search := v.leaks.begin(ctx, call, &caller, v.repeats)
 	c.unscanned = search.unscanned
@@ -85,44 +88,54 @@ func (v *validator) command(ctx context.Context, call *op.Call, caller op.Caller
 	if err != nil {
 		return nil, err
 	}
+
 	defer turn.end()
 	for i := range n {
 		if err := turn.yield(ctx); err != nil {
 			return nil, err
 		}
+
 		err := v.operation(ctx, call, &caller, search, turn, c, i)
 		if err == nil {
 			err = v.available.checkMaintenance(ctx, c.ops[i], &caller)
 		}
+
 		if err != nil {
 			if f, ok := fault.Of(err); ok && batch {
 				return nil, f.With("index", int64(i))
 			}
 			return nil, err
 		}
+
 		o := c.ops[i]
 		if call.IfMatch != 0 && (batch || !o.Versioned) {
 			return nil, fault.New(fault.MalformedRequest, "If-Match is not supported here; omit it").
 				At(fault.Item{Header: "If-Match", Code: "not-versioned", Detail: "the operation has no version to compare"})
 		}
+
 		logged := c.logged[i]
 		if sealing && o.TakesContent {
 			logged, c.entry.Concealed = op.Conceal(o.Input, logged, &c.texts), true
 		}
+
 		input := logged.Append(make([]byte, 0, logged.MinSize()+spareBytes))
 		size += len(input)
 		c.entry.Items[i] = entry.Item{Op: o.Name, Schema: op.SchemaOf(o, c.logged[i]), Input: input}
 	}
+
 	if size > maxCommand {
 		return nil, fault.New(fault.PayloadTooLarge, "the operations of one call may have %d bytes in total after encryption; split it", maxCommand)
 	}
+
 	c.entry.RequestID, c.entry.Trace = call.RequestID, call.Trace // the leak scan may have cleared them
 	if branch := caller.Confinement(); branch.IsBranch() && !call.Trace.EnvironmentID.IsBranch() {
 		c.entry.Trace.EnvironmentID = branch // the leader classifies the entry without reading the agent
 	}
+
 	if err := v.setIdempotency(c, call, caller); err != nil {
 		return nil, err
 	}
+
 	return c, v.adoptDigest(ctx, c, call)
 }
 

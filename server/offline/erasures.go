@@ -24,16 +24,19 @@ func (n *newerState) repeatErasures(ctx context.Context, u *Unpacked, log *initi
 	if n == nil {
 		return nil
 	}
+
 	fact := fault.Member{Name: "keys_from", Value: n.Manifest.ID}
 	old := !feature.ScheduledBackups.EnabledAt(u.Manifest.Level)
 	if old && n.Manifest.Sealed() {
 		out.skip(n.Manifest.ID, fmt.Sprintf("the restored backup is below feature level %d, so request them again",
 			feature.ScheduledBackups.Level()))
 	}
+
 	if old && !n.opens {
 		out.KeysFrom = ""
 		return nil
 	}
+
 	waiting := 0
 	changes, err := n.lostKeys(ctx, u, fact, out)
 	if err == nil && !old && n.Manifest.Sealed() {
@@ -41,9 +44,11 @@ func (n *newerState) repeatErasures(ctx context.Context, u *Unpacked, log *initi
 		if _, err := system.Configure.Call(ctx, log, system.ConfigureInput{SealContent: new(true), KeyringCopied: true}); err != nil {
 			return err
 		}
+
 		if !u.Manifest.Sealed() {
 			out.Warnings = append(out.Warnings, "the backup precedes sealing, which is on again; objects that were purged since are back, unless an erasure covers them")
 		}
+
 		err = n.view(ctx, func(v state.View) error {
 			for e := range erasure.All(v, "") {
 				out.Erasures++
@@ -56,15 +61,18 @@ func (n *newerState) repeatErasures(ctx context.Context, u *Unpacked, log *initi
 					})
 				}
 			}
+
 			if err := placeHolds(ctx, v, log, out); err != nil || out.Erasures == 0 {
 				return err
 			}
+
 			return u.view(ctx, func(restored state.View) error {
 				changes = append(changes, laterDecisions(restored, v, state.Time(log.now().UnixMicro()), out)...)
 				return nil
 			})
 		})
 	}
+
 	for batch := range slices.Chunk(changes, changesPerEntry) {
 		if err != nil {
 			break
@@ -76,14 +84,17 @@ func (n *newerState) repeatErasures(ctx context.Context, u *Unpacked, log *initi
 			tx.Record(op.Record{Action: "update", Entity: system.Entity, TargetID: system.Entity, Metadata: []fault.Member{fact}})
 		})
 	}
+
 	if waiting > 0 {
 		out.Warnings = append(out.Warnings, fmt.Sprintf("%d erasures wait for feature level %[2]d, and their data stays until then; "+
 			"start only nodes of this release, and run weir cluster raise-level --level %[2]d",
 			waiting, feature.ScopeErasure.Level()))
 	}
+
 	if err != nil {
 		return err
 	}
+
 	return u.view(ctx, func(v state.View) error {
 		for e := range erasure.All(v, "") {
 			if ids := e.Ownerless(v, state.Time(log.now().UnixMicro())); len(ids) > 0 {
@@ -101,16 +112,20 @@ func laterDecisions(restored, newer state.View, now state.Time, out *Restored) (
 			changes = append(changes, func(tx *op.Tx) { lifecycle.KeepHeld(tx, holder, id) })
 		}
 	}
+
 	before := len(changes)
 	for owner, id := range erasure.GivenAway(restored, newer) {
 		changes = append(changes, func(tx *op.Tx) { personal.Keep(tx, owner, id) })
 	}
+
 	for owner, id := range erasure.SharedSince(restored, newer, now) {
 		changes = append(changes, func(tx *op.Tx) { personal.Keep(tx, owner, id) })
 	}
+
 	if kept := len(changes) - before; kept > 0 {
 		out.Warnings = append(out.Warnings, fmt.Sprintf("the erasures skip %d objects, secrets and scopes that their subjects gave away after the backup; transfer them again", kept))
 	}
+
 	for _, scope := range erasure.ErasedScopes(restored, newer, now) {
 		changes = append(changes, scope.Mark)
 		if scope.Shared {
@@ -118,6 +133,7 @@ func laterDecisions(restored, newer state.View, now state.Time, out *Restored) (
 				"if it has no owner, repeat the erasure of %s with a successor", scope.ID, scope.SubjectID))
 		}
 	}
+
 	return changes
 }
 

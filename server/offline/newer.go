@@ -41,6 +41,7 @@ func (r *Restoration) survey(ctx context.Context, out *Restored) error {
 	order := func(a, b *backup.Manifest) int {
 		return cmp.Or(cmp.Compare(b.Incarnation, a.Incarnation), cmp.Compare(b.Revision, a.Revision))
 	}
+
 	r.later, r.incarnation = nil, m.Incarnation+1
 	r.listed = all
 	for _, l := range all {
@@ -56,11 +57,13 @@ func (r *Restoration) survey(ctx context.Context, out *Restored) error {
 			}
 		}
 	}
+
 	slices.SortFunc(r.later, order)
 	if r.KeysFrom != "" {
 		out.Warnings = nil
 		r.later = slices.DeleteFunc(r.later, func(x *backup.Manifest) bool { return x.ID != r.KeysFrom })
 	}
+
 	return err
 }
 

@@ -80,19 +80,23 @@ func (r *Replica) apply(e machine.Entry) (machine.Replies, error) {
 	if e.Index <= r.machine.Head().Index {
 		return nil, nil
 	}
+
 	commands, err := entry.Decode(e.Data)
 	if err != nil {
 		return nil, fmt.Errorf("replica: entry %d: %w", e.Index, err)
 	}
+
 	begin := time.Now()
 	r.meter.start()
 	outcomes, err := r.machine.Apply(e.Index, e.Term, commands)
 	if err != nil {
 		return nil, err
 	}
+
 	if r.Took != nil {
 		r.Took(operationOf(commands), time.Since(begin))
 	}
+
 	measured := r.meter.finish(outcomes)
 	replies := make(machine.Replies, len(measured))
 	for i := range measured {
@@ -103,6 +107,7 @@ func (r *Replica) apply(e machine.Entry) (machine.Replies, error) {
 			r.Ran(c, measured[i].took)
 		}
 	}
+
 	return replies, nil
 }
 

@@ -163,16 +163,19 @@ func TestTextsOfBothForms(t *testing.T) {
 		})
 		return id
 	}
+
 	before := identify()
 	raise := system.RaiseLevelInput{Level: feature.EpochKeys.Level()}
 	if _, err := system.RaiseLevel.Call(t.Context(), s.Admin(), raise); err != nil {
 		t.Fatal(err)
 	}
+
 	s.FirstEpoch()
 	after := identify()
 	if before.Exact != after.Exact || before.Login != after.Login {
 		t.Error("the digests have changed")
 	}
+
 	s.Configure(func(*gateway.Config) {}) // empties the cache
 	look(t, s, func(v *op.View) {
 		shared, _ := keys.InSlot(v, keys.SharedSlot())

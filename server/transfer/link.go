@@ -71,19 +71,23 @@ func (s *Service) Sign(v state.View, p blob.Permit, operation string, parent urn
 	if err != nil {
 		return "", err
 	}
+
 	secret := current.own
 	if !feature.LinkKeys.Enabled(v) {
 		secret = current.epoch
 	}
+
 	salt := s.config.Random(seal.SaltSize)
 	aead, err := linkCipher(secret, salt)
 	if err != nil {
 		return "", err
 	}
+
 	plain, err := state.Marshal(&p)
 	if err != nil {
 		return "", err
 	}
+
 	return base64.RawURLEncoding.EncodeToString(aead.Seal(salt, make([]byte, aead.NonceSize()), plain, linkBinding(operation, parent, key))), nil
 }
 

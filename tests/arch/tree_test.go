@@ -31,22 +31,27 @@ func inspect(t *testing.T, tree *Tree, policy *Policy, limits Limits) []Finding 
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	members, err := tree.Members(policy)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	habits, err := tree.Conventions()
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	directives, err := tree.Nolint()
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	impure, err := tree.Pure(policy)
 	if err != nil {
 		t.Errorf("the tree does not type-check: %v", err)
 	}
+
 	found = append(found, members...)
 	found = append(found, habits...)
 	found = append(found, directives...)

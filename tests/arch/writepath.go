@@ -28,11 +28,13 @@ func (t *Tree) WritePath() []Finding {
 		if f.test || within(f.dir, []string{"tests"}) {
 			continue
 		}
+
 		for _, d := range f.syntax.Decls {
 			ast.PreorderStack(d, nil, func(n ast.Node, stack []ast.Node) bool {
 				if len(stack) == 0 {
 					return true
 				}
+
 				finding := Finding{Path: f.path, Line: t.line(n), Name: declared(d)}
 				switch parent := stack[len(stack)-1]; {
 				case f.dir == "core/objects" && bypassesCommit(n, parent, finding.Subject()):
@@ -44,11 +46,13 @@ func (t *Tree) WritePath() []Finding {
 				default:
 					return true
 				}
+
 				found = append(found, finding)
 				return true
 			})
 		}
 	}
+
 	return found
 }
 

@@ -63,17 +63,20 @@ func query(ctx context.Context) {
 		"pages": b.allPages, "purge": b.afterPurges, "growth": b.growth, "alone": b.compareAlone, "rolling": b.rollingRestart,
 		"paths": b.newPaths, "creates": b.creates, "hold": func(context.Context) error { select {} },
 	}
+
 	names := strings.Split(*selected, ",")
 	for _, name := range names {
 		fatal.Require(phases[name] != nil, "unknown phase %q; see --help", name)
 		fatal.Require(name != "postgres" || *url != "", "the phase postgres needs a server; run tests/bench/query.sh")
 	}
+
 	measured := slices.Index([]string{"leader", "follower"}, *through)
 	fatal.Require(measured >= 0, "--through must be leader or follower")
 	fatal.Require(*content == "sealed" || *content == "plain", "--content must be sealed or plain")
 	if *keep == "" {
 		*keep = newFolder()
 	}
+
 	b.ticketStore = openTicketStore(ctx, *keep, layout{Tickets: *ticketCount, Scopes: *scopes, Sealed: *content == "sealed"}, measured)
 	fmt.Printf("%d tickets in %d scopes, sealed: %t; the caller medium reads %d; queries go to the %s\n", b.Tickets, b.Scopes, b.Sealed, b.medium(), *through)
 	fmt.Printf("its API is at %s, and its profiles at http://%s/debug/pprof/\n", b.Nodes()[measured], b.profiles)
@@ -85,6 +88,7 @@ func query(ctx context.Context) {
 			failed = errors.Join(failed, fmt.Errorf("phase %s: %w", name, err))
 		}
 	}
+
 	fatal.Check(failed)
 }
 

@@ -33,19 +33,23 @@ func checkCostlyRedactionRules(t *testing.T, level uint64, n int) {
 		p.script(`alice object.create {"type":"card","data":{}} card=id
 			alice scope.project {"id":"$team","object_id":"$card","level":"write"}`)
 	}
+
 	for i := range 20 {
 		p.script(`alice rule.create {"name":"r","rule_type":"redaction","effect":"deny","scope_id":"$team","conditions":{"redactions":{` + longPaths(i) + `}}} rule=id
 			alice rule.bind {"id":"$rule","target_type":"scope","target_id":"$team"}`)
 	}
+
 	patches := slices.Repeat([]op.Item{{Op: "object.patch", Input: op.JSON(p.expand(`{"id":"$card","patch":{"n":1}}`))}}, n)
 	_, refused := p.runner("zoe").Run(t.Context(), &op.Call{Op: op.Batch, Items: patches})
 	_, err := p.runner("alice").Run(t.Context(), &op.Call{Op: op.Batch, Items: patches})
 	if f, ok := fault.Of(refused); !ok || f.Code != fault.LimitExceeded || err != nil {
 		t.Fatalf("a batch of the redacted reader: %v; of the owner: %v", refused, err)
 	}
+
 	if byBudget := strings.Contains(refused.Error(), "more work"); byBudget != (level >= feature.WorkBudget.Level()) {
 		t.Errorf("the batch was refused by the wrong limit: %v", refused)
 	}
+
 	t.Log(refused)
 	for _, line := range []string{
 		`zoe object.count {"search":"word"} -> complete=true`,

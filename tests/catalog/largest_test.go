@@ -135,6 +135,7 @@ func TestCommandsOfOneEntryDoNotCrowdEachOtherOut(t *testing.T) {
 					t.Fatalf("command %d of %d: %v", i, c.commands, f)
 				}
 			}
+
 			if crowded := refused > 0; crowded != c.crowded || ran != c.commands-refused {
 				t.Errorf("%d of %d commands were refused, and %d counted as run", refused, c.commands, ran)
 			}

@@ -265,9 +265,11 @@ func TestAFewRulesAMinuteAreBoundBeyondTheBudget(t *testing.T) {
 			}
 			return passed
 		}
+
 		if n := bind(2 * growth.Ration); n != 2*growth.Ration {
 			t.Fatalf("level %d: %d bindings within the budget", level, n)
 		}
+
 		w.overdraw("ann")
 		for range 2 {
 			entries := w.Length()

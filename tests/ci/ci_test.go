@@ -39,6 +39,7 @@ func TestAffected(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%s: %v", row.path, err)
 		}
+
 		lines := strings.Split(string(out), "\n")
 		for _, line := range slices.Concat(row.want, row.wantNot) {
 			if want := slices.Contains(row.want, line); slices.Contains(lines, line) != want {

@@ -73,6 +73,7 @@ func (s consoleSite) files(t *testing.T) map[string]string {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	files := map[string]string{}
 	for _, name := range names {
 		address := s.folder + name
@@ -85,6 +86,7 @@ func (s consoleSite) files(t *testing.T) map[string]string {
 		}
 		files[name] = response.Body.String()
 	}
+
 	return files
 }
 

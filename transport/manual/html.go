@@ -148,36 +148,44 @@ func (m *Manual) relink(p *Page, tree ast.Node) error {
 			image.Destination = base64.StdEncoding.AppendEncode([]byte("data:image/png;base64,"), png)
 			return ast.WalkSkipChildren, err
 		}
+
 		link, ok := n.(*ast.Link)
 		if !ok || !entering {
 			return ast.WalkContinue, nil
 		}
+
 		target := string(link.Destination)
 		if strings.HasPrefix(target, "#") || strings.Contains(target, "://") {
 			return ast.WalkContinue, nil
 		}
+
 		file, fragment, has := strings.Cut(target, "#")
 		name := path.Join(path.Dir(p.Name), strings.TrimSuffix(file, ".md"))
 		if page, found := m.Find(name); !found || page.Name != name {
 			lost = append(lost, link)
 			return ast.WalkContinue, nil
 		}
+
 		link.Destination = []byte(Path + "/" + name)
 		if has {
 			link.Destination = append(link.Destination, "#"+fragment...)
 		}
+
 		// Earlier releases had all operations on this page. Their addresses now lead to the link.
 		if has && p.Name == operations {
 			link.SetAttributeString("id", []byte(fragment))
 		}
+
 		return ast.WalkContinue, nil
 	})
+
 	for _, link := range lost {
 		for child := link.FirstChild(); child != nil; child = link.FirstChild() {
 			link.Parent().InsertBefore(link.Parent(), link, child)
 		}
 		link.Parent().RemoveChild(link.Parent(), link)
 	}
+
 	return err
 }
 

@@ -27,8 +27,8 @@ func (p *Page) Markdown() []byte { return p.source }
 // operations is the index of the operations, and the folder with the page of each noun.
 const operations = "reference/operations"
 
-// ShortName returns the name without folders. The page of a noun keeps one, as in operations/cluster, because many nouns
-// are also names of guides.
+// ShortName returns the name without folders. The page of a noun keeps one, as in operations/cluster, because many
+// nouns are also names of guides.
 func (p *Page) ShortName() string {
 	if path.Dir(p.Name) == operations {
 		return "operations/" + path.Base(p.Name)

@@ -41,19 +41,23 @@ func TestGolden(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	const golden = "testdata/openapi.golden.json"
 	if *update {
 		if err := os.WriteFile(golden, raw, 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	want, err := os.ReadFile(golden)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	if diff := cmp.Diff(string(want), string(raw)); diff != "" {
 		t.Errorf("run with -update if this is meant (-golden +document):\n%s", diff)
 	}
+
 	for range 5 {
 		again, err := openapi.Document([]*op.Set{openapiOps}, "test")
 		if err != nil || !bytes.Equal(again, raw) {

@@ -46,6 +46,7 @@ func partPages(m *manual.Manual, split func() (map[string][]byte, error)) (map[s
 	if err != nil {
 		return nil, err
 	}
+
 	pages := make(map[string][]byte, len(parts))
 	for name, text := range parts {
 		var part struct{ Tags []struct{ Name string } }
@@ -60,6 +61,7 @@ func partPages(m *manual.Manual, split func() (map[string][]byte, error)) (map[s
 			return nil, err
 		}
 	}
+
 	return pages, nil
 }
 

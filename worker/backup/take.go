@@ -116,22 +116,26 @@ func (s *Scheduler) create(ctx context.Context, plan *plan, base *backup.Manifes
 	open := func(ctx context.Context, in system.BackupInput) (io.ReadCloser, error) {
 		return system.OpenBackup(ctx, s.Self, in)
 	}
+
 	c := backupsource.NewCreation(s.Place, base, open)
 	c.Now, c.Scheduled = s.Store.Now, true
 	in := system.BackupInput{ListParts: true, Keyring: true}
 	if base != nil {
 		in.Since = base.Revision
 	}
+
 	stream, err := open(ctx, in)
 	if err != nil {
 		return nil, err
 	}
+
 	defer func() { _ = stream.Close() }() // its digest shows whether it was complete
 	m, err := c.Run(ctx, stream)
 	lost := errors.Is(err, backup.ErrLost) || errors.Is(err, backup.ErrUndeletable)
 	if err != nil && (!lost || !feature.KeyringSweep.EnabledAt(plan.level)) {
 		return nil, err
 	}
+
 	s.Log.Info("took a scheduled backup", "backup", m.ID, "incremental", m.Incremental(), "bytes", m.Size())
 	return &taken{Manifest: m, keyring: c.Keyring, lost: err}, nil
 }

@@ -108,6 +108,7 @@ func (p *processor) process(ctx context.Context, s search, repeated bool) error 
 	if repeated {
 		sleep.For(ctx, repeatAfter)
 	}
+
 	var shared, alone []deadline.Key
 	proposed := map[string][]string{}
 	for _, k := range s.due {
@@ -121,18 +122,22 @@ func (p *processor) process(ctx context.Context, s search, repeated bool) error 
 			proposed[k.Kind] = append(proposed[k.Kind], k.ID)
 		}
 	}
+
 	err := p.handle(ctx, p.store.System(), shared)
 	for _, d := range p.catalog.Deadlines() {
 		for ids := range slices.Chunk(proposed[d.Kind], maxPropose) {
 			err = errors.Join(err, p.propose(ctx, d, ids))
 		}
 	}
+
 	for _, k := range alone {
 		err = errors.Join(err, p.handleAlone(ctx, k))
 	}
+
 	if len(s.due) < deadline.MaxRun {
 		sleep.For(ctx, searchEvery)
 	}
+
 	return err
 }
 

@@ -57,11 +57,13 @@ func TestMembershipsExpire(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
+
 			grown := []int{pass(s, 1990*time.Millisecond), pass(s, 20*time.Millisecond), pass(s, 59*time.Minute), pass(s, time.Hour)}
 			page, err := audit.Entries.Call(t.Context(), s.Admin(), audit.EntriesInput{Filter: audit.Filter{Operation: "membership.expire"}})
 			if err != nil || len(page.Items) != 2 || !slices.Equal(grown, []int{0, 1, 0, 1}) {
 				t.Errorf("level %d: the log grew by %v, %d audit entries, %v", level, grown, len(page.Items), err)
 			}
+
 			s.Verify()
 		})
 	}

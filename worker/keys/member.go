@@ -208,12 +208,14 @@ func (m *Member) report(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	self, members := m.Cluster.Servers()
 	own := keys.Copy{ServerID: self, Fingerprint: ring.Fingerprint()}
 	for _, number := range ring.Epochs() {
 		secret, _ := ring.EpochKey(number)
 		own.Epochs = append(own.Epochs, seal.NewEpochKey(number, secret).Epoch)
 	}
+
 	for _, w := range m.Keyring.Wrappers() {
 		own.Wrappers = append(own.Wrappers, keys.Wrapper{Name: w.Name, KMS: w.Kind != "file", Outdated: w.Stale})
 		if w.Copy.KeyVersion != "" {
@@ -221,6 +223,7 @@ func (m *Member) report(ctx context.Context) error {
 			own.Versions = append(own.Versions, keys.KeyVersion{Wrapper: w.Name, Version: w.Copy.KeyVersion, WrappedAt: at, Superseded: w.Superseded})
 		}
 	}
+
 	changed, err := runner.Read(m.Store, func(v state.View) bool {
 		stored := keys.CopyOf(v, self)
 		own.Recovery, own.Rewritten = m.Recovery, max(stored.Rewritten, m.rewritten.Load())
@@ -232,13 +235,16 @@ func (m *Member) report(ctx context.Context) error {
 	if err != nil || !changed {
 		return err
 	}
+
 	if _, err = keys.Acknowledge.Call(ctx, m.Store.System(), own); err != nil {
 		return err
 	}
+
 	atRisk, err := runner.Read(m.Store, func(v state.View) bool { return keys.Unrecoverable(v, members) })
 	if atRisk && !m.Disposable && !m.warned {
 		m.Log.Warn(keys.NoRecovery)
 	}
+
 	m.warned = atRisk
 	return err
 }

@@ -50,6 +50,7 @@ func (r *Rotator) Step(ctx context.Context) (due time.Time, err error) {
 		level = v.FeatureLevel()
 		return nil
 	})
+
 	switch {
 	case err != nil, !feature.EpochKeys.EnabledAt(level):
 	case epochs.NeedsEpoch():
@@ -59,9 +60,11 @@ func (r *Rotator) Step(ctx context.Context) (due time.Time, err error) {
 	case feature.DataKeyReplacement.EnabledAt(level):
 		due, err = r.finishOrStart(ctx)
 	}
+
 	if fault.Is(err, fault.PreconditionFailed) {
 		return r.member.Store.Now(), nil // a command of the previous leader came first
 	}
+
 	return due, err
 }
 
@@ -159,30 +162,36 @@ func (r *Rotator) rewrap(ctx context.Context, epochs *keys.Epochs, level uint64)
 	if err != nil {
 		return err
 	}
+
 	from, hasOld := seal.FindEpochKey(ring, epochs.Previous)
 	to, hasNew := seal.FindEpochKey(ring, epochs.Current)
 	if !hasOld || !hasNew {
 		return fmt.Errorf("keys: the keyring lacks the key of epoch %d or %d", epochs.Previous.Number, epochs.Current.Number)
 	}
+
 	if feature.DataKeyReplacement.EnabledAt(level) {
 		if err := r.replace(ctx, ring, epochs); err != nil {
 			return err
 		}
 	}
+
 	for after := ""; ; { // without a position, each scan would pass the deleted index keys again
 		batch, err := runner.Read(m.Store, func(v state.View) []*keys.DataKey { return keys.OfEpoch(v, from.Number, after) })
 		if err != nil || len(batch) == 0 {
 			return err
 		}
+
 		in := keys.RewrapInput{Epoch: to.Number, Keys: make([]keys.Rewrapped, len(batch))}
 		for i, k := range batch {
 			if in.Keys[i], err = to.Rewrap(rand.Reader, from, k); err != nil {
 				return err
 			}
 		}
+
 		if _, err := keys.Rewrap.Call(ctx, m.Store.System(), in); err != nil {
 			return err
 		}
+
 		after = batch[len(batch)-1].ID
 	}
 }

@@ -212,6 +212,7 @@ func TestOutdatedKeyVersions(t *testing.T) {
 		stored := keyring.Copy{KeyVersion: version, WrappedAt: time.Unix(at, 0)}
 		c.node(i).wrapped = []keyring.WrapperStatus{{Name: "transit:x", Kind: "transit", Copy: stored, Superseded: superseded}}
 	}
+
 	expect := func(want string) {
 		t.Helper()
 		c.settle(c.node(0))
@@ -224,14 +225,17 @@ func TestOutdatedKeyVersions(t *testing.T) {
 			t.Errorf("got %q, want %q; without a KMS: %v, %v", got, want, without, err)
 		}
 	}
+
 	for i := range 3 {
 		wrap(i, "v1", int64(i), false)
 	}
+
 	expect(":false :false :false ")
 	raise := system.RaiseLevelInput{Level: feature.KeyVersions.Level()}
 	if _, err := system.RaiseLevel.Call(t.Context(), c.Admin(), raise); err != nil {
 		t.Fatal(err)
 	}
+
 	expect("v1:false v1:false v1:false ")
 	c.node(2).down = true
 	wrap(1, "v1", 1, true)

@@ -42,12 +42,15 @@ func (t *Template) draft(v *op.View, r *outbox.Row, body []string) (*draft, erro
 	if kind == mail.Invitation {
 		return t.invitationDraft(v, r, mail.ContentOf(r, body))
 	}
+
 	if kind == mail.ConfirmEmail {
 		return t.confirmationDraft(v, r, mail.ContentOf(r, body))
 	}
+
 	if kind != mail.Notification && kind != mail.Digest {
 		return t.securityDraft(v, r, mail.ContentOf(r, body))
 	}
+
 	var items []*notifications.Message
 	var further int
 	if kind == mail.Digest {
@@ -55,26 +58,32 @@ func (t *Template) draft(v *op.View, r *outbox.Row, body []string) (*draft, erro
 	} else if m, ok := notifications.MailOf(v, r.OwnerID, urn.ID(r.Reference)); ok {
 		items = append(items, m)
 	}
+
 	if len(items) == 0 {
 		return nil, errDropped
 	}
+
 	security := items[0].Topic == rule.Security
 	address, status := mail.AddressOf(v, v.Sealer, r.OwnerID)
 	if status != mail.AddressOK && (status != mail.AddressSuppressed || !r.Retried && !security) {
 		return nil, errDropped
 	}
+
 	to, ok := v.Sealer.Unseal(address.Sealed)
 	if !ok {
 		return nil, errKeyring
 	}
+
 	values, err := t.valuesOf(v, r, items, further)
 	org := items[0].OrgID
 	if slices.ContainsFunc(items, func(m *notifications.Message) bool { return m.OrgID != org }) {
 		org = "" // the template of an organization never shows the notifications of another
 	}
+
 	if org != "" && feature.Offers.Enabled(v) && !consent.TrustsAll(v) && !tenancy.Joined(v, org, r.OwnerID, v.Time) {
 		org = ""
 	}
+
 	return &draft{to: to, template: template.For(v, org, kind), values: values, waitsInQuietHours: kind == mail.Notification && !security}, err
 }
 

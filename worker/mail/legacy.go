@@ -57,9 +57,11 @@ func (l *legacy) step(ctx context.Context) (next time.Time, err error) {
 		}
 		return nil
 	})
+
 	for i := 0; i < len(due) && err == nil; i++ {
 		next, err = now, l.deliver(ctx, due[i])
 	}
+
 	return next, err
 }
 

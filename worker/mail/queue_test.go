@@ -85,6 +85,7 @@ func TestUpgradeWithUnsentMessages(t *testing.T) {
 		for i := range 100 {
 			register(t, s, fmt.Sprintf("later%d@example.com", i))
 		}
+
 		register(t, s, "old@example.com")
 		lead(s, transport(func(to string, _ []byte) error {
 			if strings.HasPrefix(to, "never") || strings.HasPrefix(to, "later") && time.Now().Before(until) {
@@ -93,24 +94,29 @@ func TestUpgradeWithUnsentMessages(t *testing.T) {
 			accepted <- to
 			return nil
 		}))
+
 		register(t, s, "never.old@example.com")
 		pass(time.Second)
 		raiseLevel(t, s)
 		for _, name := range []string{"later", "never", "new"} {
 			register(t, s, name+"@example.com")
 		}
+
 		pass(2 * time.Second)
 		if len(accepted) != 2 {
 			t.Errorf("%d messages passed the deferred ones", len(accepted))
 		}
+
 		pass(25 * time.Hour)
 		messages, addresses := len(accepted), map[string]bool{}
 		for range messages {
 			addresses[<-accepted] = true
 		}
+
 		if messages != 103 || len(addresses) != 103 || waiting(t, s) != 0 {
 			t.Errorf("%d messages to %d addresses; %d wait", messages, len(addresses), waiting(t, s))
 		}
+
 		s.Verify()
 	})
 }

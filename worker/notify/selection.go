@@ -94,17 +94,21 @@ func (s *selection) event(e *events.Event) bool {
 	if len(sources) == 0 {
 		return true
 	}
+
 	s.matched = true
 	if e.Number > at.Event {
 		at.Event, at.Source, at.Recipient = e.Number, "", ""
 	}
+
 	if feature.NotificationBacklog.Enabled(s.view) && (at.Source == "" || isAccountKey(at.Source)) {
 		return s.byAccount(sources, e)
 	}
+
 	// An event that was begun below that level is completed in the same order, and without limits.
 	for _, src := range sources {
 		s.rooms[src.account] = math.MaxInt64
 	}
+
 	done := backlog.Progress{Source: at.Source, Recipient: at.Recipient}
 	complete := s.continueAt(&done, sources, e, maxCandidates)
 	at.Source, at.Recipient = done.Source, done.Recipient

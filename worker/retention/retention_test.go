@@ -82,6 +82,7 @@ func TestTasksDeleteAndThenPurge(t *testing.T) {
 			h := w.Header(id)
 			testkit.EqualText(t, fmt.Sprint(h.Lifecycle, " ", h.ErasedAt != 0, " ", w.Rows("purge_removal")), want)
 		}
+
 		after(23*time.Hour, "active false 0")
 		after(2*time.Hour, "tombstoned false 0")
 		testkit.Do(t, w.Admin(), system.Pause.Call, system.PauseInput{})
@@ -102,6 +103,7 @@ func TestRetentionTenantsTakeTurns(t *testing.T) {
 		w.Rule(as, "delete", id)
 		return w.Create(retentiontest.InOrg(as, id), objects.CreateInput{Type: "note"}, n)
 	}
+
 	large, small := w.User("usr_01890a5d0c1e7000a0000000000000b1"), w.User("usr_01890a5d0c1e7000a0000000000000b2")
 	first, second, other := tenant(large, 501), tenant(large, 1), tenant(small, 1)
 	w.Clock.Advance(2 * retentiontest.Day)
@@ -109,9 +111,11 @@ func TestRetentionTenantsTakeTurns(t *testing.T) {
 	if worked, _, err := retention.NewRounds(w.Gateway).Next(t.Context()); !worked || !fault.Is(err, fault.DependencyUnavailable) {
 		t.Fatal(worked, err)
 	}
+
 	var got []string
 	for _, id := range []urn.ID{first[0], first[500], second[0], other[0]} {
 		got = append(got, w.Header(id).Lifecycle)
 	}
+
 	testkit.EqualText(t, got, "[tombstoned active active tombstoned]")
 }

@@ -96,12 +96,14 @@ func (m *Registers) Apply(entries []machine.Entry) ([]machine.Replies, error) {
 	if m.Pause != nil {
 		m.Pause()
 	}
+
 	at := m.Position()
 	replies := make([]machine.Replies, len(entries))
 	for i, e := range entries {
 		if e.Index <= at.Index {
 			continue
 		}
+
 		var batch storage.Batch
 		var commands []machine.Stamped
 		if e.Data != nil {
@@ -111,6 +113,7 @@ func (m *Registers) Apply(entries []machine.Entry) ([]machine.Replies, error) {
 		} else {
 			at.Configuration, at.ConfigurationIndex = e.Configuration, e.Index
 		}
+
 		for _, c := range commands {
 			key, value, _ := strings.Cut(string(c.Command), "=")
 			if key == "fail" {
@@ -121,24 +124,29 @@ func (m *Registers) Apply(entries []machine.Entry) ([]machine.Replies, error) {
 			batch.Commits = append(batch.Commits, storage.Commit{Revision: at.Revision, Writes: []storage.Write{{Key: Key(key), Value: []byte(value)}}})
 			replies[i] = append(replies[i], machine.Encoded(fmt.Append(nil, at.Revision)))
 		}
+
 		at.Index, at.Term = e.Index, e.Term
 		at.Revision++
 		at.Digest = sha256.Sum256(append(at.Digest[:], e.Data...))
 		if m.Wrong.Load() {
 			at.Digest[0] ^= 1
 		}
+
 		meta, err := json.Marshal(at)
 		if err != nil {
 			return nil, err
 		}
+
 		batch.Commits = append(batch.Commits, storage.Commit{Revision: at.Revision, Writes: []storage.Write{{Key: metaKey, Value: meta}}})
 		if err := m.Engine.Apply(&batch); err != nil {
 			return nil, err
 		}
+
 		m.mu.Lock()
 		m.recent = append(m.recent, at)
 		m.mu.Unlock()
 	}
+
 	return replies, nil
 }
 
@@ -157,16 +165,19 @@ func (m *Registers) Restore(r io.Reader, at machine.Position) error {
 	if m.Refuses != nil {
 		return m.Refuses
 	}
+
 	in := json.NewDecoder(r)
 	var from machine.Position
 	if err := in.Decode(&from); err != nil {
 		return err
 	}
+
 	at.Revision, at.Time, at.Digest = from.Revision, from.Time, from.Digest
 	meta, err := json.Marshal(at)
 	if err != nil {
 		return err
 	}
+
 	err = m.Engine.Replace(from.Revision, func(add func(storage.Version) error) error {
 		for {
 			var v storage.Version
@@ -175,9 +186,11 @@ func (m *Registers) Restore(r io.Reader, at machine.Position) error {
 			} else if err != nil {
 				return err
 			}
+
 			if bytes.Equal(v.Key, metaKey) && v.Revision == from.Revision {
 				v.Value = meta
 			}
+
 			if err := add(v); err != nil {
 				return err
 			}
@@ -186,6 +199,7 @@ func (m *Registers) Restore(r io.Reader, at machine.Position) error {
 	if err != nil {
 		return err
 	}
+
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.recent = []machine.Position{at}

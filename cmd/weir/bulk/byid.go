@@ -197,16 +197,20 @@ func (d *editor) start(ctx context.Context, first []*edit) (err error) {
 	if d.layout, err = newLayout(d.file, first, d.isNewProperty); err != nil {
 		return err
 	}
+
 	note := d.destination.Note
 	if d.layout.version == nil {
 		note("the file has no column version, so its cells also replace changes that were made since the export; weir export --with-id adds it")
 	}
+
 	if names := d.layout.ignored; len(names) > 0 {
 		note("these columns are properties of the objects, and are not imported: " + strings.Join(names, ", "))
 	}
+
 	if err := d.decideKinds(ctx, first); err != nil {
 		return err
 	}
+
 	for _, c := range d.layout.data {
 		if c.Example == "" || anyHas(first, c.Path) {
 			continue
@@ -216,6 +220,7 @@ func (d *editor) start(ctx context.Context, first []*edit) (err error) {
 			note(text)
 		}
 	}
+
 	return nil
 }
 

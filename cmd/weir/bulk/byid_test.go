@@ -81,6 +81,7 @@ func TestEditedCells(t *testing.T) {
 		}
 		equal(t, w.ann.data(objectType), data)
 	}
+
 	id := w.ann.create(`{"a":7,"b":"007"}`)
 	w.ann.byID(0, fmt.Sprintf("id,a,b\n%s,7,7", id), "--column", "a=:text", "--column", "b=:text")
 	equal(t, w.ann.data("item"), `{"a":"7","b":"7"}`)

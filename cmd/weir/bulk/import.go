@@ -89,26 +89,32 @@ func (o *importOptions) run(c *cobra.Command, path string, target *remote.Target
 	if err != nil {
 		return err
 	}
+
 	defer source.close()
 	if err := source.checkReport(o.report); err != nil {
 		return err
 	}
+
 	progress.Show(0, 0, "reading the file")
 	file, err := source.scan(o.read)
 	progress.Clear()
 	if err != nil {
 		return err
 	}
+
 	if err := o.check(file); err != nil {
 		return err
 	}
+
 	if err := o.links.load(c, file, o); err != nil {
 		return err
 	}
+
 	runner, endpoint, err := connect(c.Context(), target, &o.input.ScopeID, &o.input.EnvironmentID)
 	if err != nil {
 		return err
 	}
+
 	r := &results{command: c, progress: progress, file: file, summary: summary{DryRun: o.input.DryRun, Columns: file.Columns, Errors: []outcome{}}}
 	r.hasOwners = o.links.owner != ""
 	d := &importplan.Destination{Runner: runner, Scope: o.input.ScopeID, Environment: cmp.Or(o.input.EnvironmentID, endpoint.Branch), Note: r.note}
@@ -119,44 +125,54 @@ func (o *importOptions) run(c *cobra.Command, path string, target *remote.Target
 	} else if r.plan, err = o.prepare(c.Context(), file, d, endpoint.Org); err != nil {
 		return explained(err, "")
 	}
+
 	me, err := caller(c.Context(), runner)
 	if err != nil {
 		return err
 	}
+
 	s := &sender{runner: runner, progress: progress, options: o, digest: o.digest(file, me, endpoint)}
 	if err := s.identify(time.Now()); err != nil {
 		return err
 	}
+
 	if err := r.open(o.report); err != nil {
 		return &failure.UsageError{Key: "--report", Problem: "can't be written: " + err.Error()}
 	}
+
 	if !o.input.DryRun {
 		r.ID = s.id
 		c.PrintErrln("import ID:", s.id)
 	}
+
 	if o.byID {
 		schema := func() *nodeschema.Document { return target.Schema(c) }
 		err = (&editor{sender: s, file: file, destination: d, schema: schema}).send(c.Context(), r.add)
 	} else {
 		err = s.send(c.Context(), file, r.add)
 	}
+
 	progress.Clear()
 	verbs.NotePublic(c, s.public.Load())
 	if err == nil && o.input.DryRun && o.input.Key != "" {
 		err = r.findRepeatedKeys(o.input.Key)
 	}
+
 	if err = cmp.Or(err, r.close()); err != nil {
 		if status := failure.Status(err); !o.input.DryRun && (r.done > 0 || status == fault.ExitUnavailable || status == fault.ExitFailure) {
 			c.PrintErrf("stopped after %d of %d rows; to continue, %s\n", r.done, file.Count, o.howToContinue(s.id))
 		}
 		return explained(err, s.id)
 	}
+
 	if r.done == 0 && file.Count > 0 {
 		return &failure.UsageError{Key: "--type", Problem: "is not a type in the package", Fix: "correct it, or omit it to import all types"}
 	}
+
 	if err := target.Report(c, r.summary, r.text()); err != nil || r.Failed == 0 {
 		return err
 	}
+
 	return &failure.ExitError{Status: fault.ExitFailure}
 }
 

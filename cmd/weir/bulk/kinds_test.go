@@ -58,6 +58,7 @@ func TestKindsFromStoredObjects(t *testing.T) {
 			t.Errorf("%+v:\n%s", row, out)
 		}
 	}
+
 	testkit.Contains(t, w.ann.importText(1, "type3", "at.v;b\n1,5;x"), `line 2: column "at.v": is an ambiguous number`)
 	w.ann.importText(0, "type0", "at.v\n8", "--column", "at.v=:number")
 	testkit.Contains(t, w.ann.data("type0"), `{"v":8}`)

@@ -38,11 +38,13 @@ func newLayout(file *datafile.File, first []*edit, isNewProperty func(name strin
 	has := func(prefix ...string) bool {
 		return slices.ContainsFunc(columns, func(c *datafile.Column) bool { return datafile.HasPrefix(c.Path, prefix) })
 	}
+
 	// If the data have a member data, a table with prefixes has columns that begin with data.data.
 	hasMemberData := !has(search.Data, search.Data) && anyHas(first, []string{search.Data})
 	hasPrefixes := !hasMemberData && slices.ContainsFunc(columns, func(c *datafile.Column) bool {
 		return c.Path[0] == search.Data && (len(c.Path) == 1 || !slices.Contains(search.Properties, c.Path[1]))
 	})
+
 	var prefixed []*datafile.Column
 	for _, c := range columns {
 		name, property := c.Path[0], false
@@ -65,25 +67,31 @@ func newLayout(file *datafile.File, first []*edit, isNewProperty func(name strin
 				}
 			}
 		}
+
 		l.add(c, property)
 	}
+
 	for _, c := range prefixed {
 		c.Path = c.Path[1:]
 	}
+
 	for _, c := range columns {
 		if !slices.Contains(l.data, c) {
 			c.Kind = datafile.Skip
 		}
 	}
+
 	slices.SortStableFunc(l.data, func(a, b *datafile.Column) int { return slices.Compare(a.Path, b.Path) })
 	for i := 1; i < len(l.data); i++ {
 		if a, b := l.data[i-1], l.data[i]; slices.Equal(a.Path, b.Path) {
 			return nil, &failure.UsageError{Key: fmt.Sprintf("column %q", b.Name), Problem: fmt.Sprintf("has the same path as the column %q", a.Name), Fix: "remove one of them"}
 		}
 	}
+
 	if err := l.checkCase(first); err != nil {
 		return nil, err
 	}
+
 	return l, nil
 }
 

@@ -147,6 +147,7 @@ func TestNodeRefusesFilesBeyondItsLimits(t *testing.T) {
 		_, err := w.ann.parse(in, row.text)
 		testkit.Contains(t, fmt.Sprint(err), row.want)
 	}
+
 	unread := iotest.ErrReader(fault.New(fault.Internal, "the body was read"))
 	_, err := w.ann.parseBody(in, unread, portable.MaxFileBytes+1)
 	testkit.ExpectCode(t, "a large body", err, fault.PayloadTooLarge)

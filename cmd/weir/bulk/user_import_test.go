@@ -230,6 +230,7 @@ func TestRepeatedUserImportKeepsTheIDs(t *testing.T) {
 	for i := range 30 {
 		table += fmt.Sprintf("%d,user%d@example.com,t\n=%d,,f\n", i, i, i)
 	}
+
 	file, report := w.write("users.csv", table), "--report="+w.path("ids.csv")
 	var calls atomic.Int64
 	w.root.intercept = func(_ *op.Call, run func() (*op.Reply, error)) (*op.Reply, error) {
@@ -239,6 +240,7 @@ func TestRepeatedUserImportKeepsTheIDs(t *testing.T) {
 		}
 		return reply, err
 	}
+
 	testkit.Contains(t, w.root.weir(fault.ExitFailure, "user-import", file, report), "repeat the command")
 	w.root.intercept = nil
 	first := w.root.importUsers(0, file, report)
@@ -246,6 +248,7 @@ func TestRepeatedUserImportKeepsTheIDs(t *testing.T) {
 	if len(users.Items) != 60 || strings.Count(fmt.Sprint(users.Items), "suspended") != 30 {
 		t.Fatalf("the users are %v", users.Items)
 	}
+
 	sameIDs := func(when string, out importedUsers) {
 		t.Helper()
 		for i, r := range out.Rows {
@@ -254,6 +257,7 @@ func TestRepeatedUserImportKeepsTheIDs(t *testing.T) {
 			}
 		}
 	}
+
 	sameIDs("without the report", w.root.importUsers(0, file))
 	w.Clock.Advance(48 * time.Hour)
 	testkit.Contains(t, w.root.weir(fault.ExitFailure, "user-import", w.write("other.csv", "id,email\n0,other@example.com\nx,x@example.com\n"), report), "with another address")

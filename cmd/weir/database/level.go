@@ -175,14 +175,17 @@ func reportKeyring(c *cobra.Command, target *remote.Target, done system.Levels) 
 	if done.Level == done.Before {
 		return nil
 	}
+
 	if feature.EpochKeys.EnabledAt(done.Before) || !feature.EpochKeys.EnabledAt(done.Level) {
 		c.PrintErrln("next: copy the keyring (DATA/keyring of any node) again, and keep it apart from the backups, which do not contain it")
 		return nil
 	}
+
 	runner, _, err := target.Connect(false)
 	if err != nil {
 		return err
 	}
+
 	ctx, cancel := target.Context(c.Context())
 	defer cancel()
 	err = await(ctx, func(ctx context.Context) error {
@@ -192,12 +195,15 @@ func reportKeyring(c *cobra.Command, target *remote.Target, done system.Levels) 
 		}
 		return err
 	})
+
 	when := "now"
 	if err != nil { // the level is raised all the same
 		when = "when weir keyring status shows the state idle"
 	}
+
 	_, err = fmt.Fprintf(c.ErrOrStderr(), "The keyring gets its first epoch key with this level. Copy the keyring (DATA/keyring of any node) again %s:\n"+
 		"older copies cannot open secrets and other sealed content in new backups.\n", when)
+
 	return err
 }
 

@@ -80,6 +80,7 @@ func TestFilesAsEditorsSaveThem(t *testing.T) {
 			return string(b)
 		}
 	}
+
 	for name, save := range map[string]func(string) string{
 		"byte-order mark": func(text string) string { return "\uFEFF" + text },
 		"indented, CRLF":  strings.NewReplacer("{", "{\r\n\t", "}", "\r\n}").Replace,

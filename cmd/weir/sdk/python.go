@@ -34,6 +34,7 @@ func python(d *document) (map[string]string, error) {
 		if err != nil {
 			return err
 		}
+
 		name, generated := strings.CutSuffix(path, ".tmpl")
 		var text []byte
 		switch {
@@ -46,9 +47,11 @@ func python(d *document) (map[string]string, error) {
 		default:
 			text, err = sources.Files.ReadFile(path)
 		}
+
 		files[name] = string(text)
 		return err
 	})
+
 	return files, err
 }
 

@@ -233,6 +233,7 @@ func (v *verb) input(args []string, r *record) ([]byte, error) {
 		}
 		out = append(append(canon.AppendString(out, name), ':'), v.withoutOutputs(name, value)...)
 	}
+
 	var missing []string
 	for i, f := range v.path {
 		name := strings.ToUpper(v.form.word(f))
@@ -246,20 +247,25 @@ func (v *verb) input(args []string, r *record) ([]byte, error) {
 			}
 			continue
 		}
+
 		if r.differs(f, args[i]) {
 			return nil, &failure.UsageError{Key: r.place("/" + f.Name), Problem: "is not the " + f.Name + " in the argument", Fix: "omit one of them"}
 		}
+
 		in := input{field: f}
 		if err := in.Set(args[i]); err != nil {
 			return nil, &failure.UsageError{Key: name, Problem: err.Error()}
 		}
+
 		add(f.Name, in.json)
 	}
+
 	for _, in := range slices.Concat(v.inputs, v.added) {
 		if in.replaced {
 			printWarning(v.command, "--"+v.form.word(in.field)+" is given more than once, and only the last value counts")
 			in.replaced = false // a file has many inputs
 		}
+
 		value, written := r.member(in.field)
 		inherited, inherits := v.base.inherited(in.field, r)
 		switch {
@@ -280,8 +286,10 @@ func (v *verb) input(args []string, r *record) ([]byte, error) {
 			missing = append(missing, "--"+v.form.word(in.field))
 		}
 	}
+
 	if missing != nil {
 		return nil, &failure.UsageError{Key: strings.Join(missing, ", "), Problem: "must be set", Fix: "see " + v.command.CommandPath() + " --help"}
 	}
+
 	return append(out, '}'), nil
 }

@@ -37,20 +37,24 @@ func (v *verb) loadTemplate(c *cobra.Command) error {
 	if !c.Flags().Changed("template") {
 		return nil
 	}
+
 	text, version, pinned := strings.Cut(v.template, "@")
 	id, f := urn.Normalize(urn.PrefixObject, text)
 	number, err := strconv.ParseUint(strings.TrimPrefix(version, "v"), 10, 31)
 	if f != nil || pinned && (err != nil || number == 0) {
 		return &failure.UsageError{Key: templateKey, Problem: "is not the ID of an object with an optional version", Fix: "write obj_... or obj_...@3"}
 	}
+
 	runner, endpoint, err := v.target.Connect(false)
 	if err != nil {
 		return err
 	}
+
 	out, err := template.Render.Call(c.Context(), v.target.Patient(v.target.Renewing(runner, endpoint)), template.RenderInput{ID: id, Version: number})
 	if err != nil {
 		return &failure.CallError{Hint: "The object or version of --template could not be read; nothing was created.", Err: err}
 	}
+
 	v.base = &base{record: record{file: templateKey}, pinned: fmt.Sprintf("%s@%d", id, out.Version), foreign: out.Foreign}
 	if out.Foreign && !pinned {
 		return &failure.UsageError{
@@ -59,9 +63,11 @@ func (v *verb) loadTemplate(c *cobra.Command) error {
 			Fix:     fmt.Sprintf("review it with weir template render %s --version %d, then use --template %s", id, out.Version, v.base.pinned),
 		}
 	}
+
 	if v.base.Value, f = canon.Parse(out.Data); f != nil {
 		return f
 	}
+
 	return v.checkMembers(&v.base.record)
 }
 

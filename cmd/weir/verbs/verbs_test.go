@@ -265,16 +265,19 @@ func TestHelp(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			path := filepath.Join("testdata", strings.ReplaceAll(name, " ", "-")+".txt")
 			if *update {
 				if err := os.WriteFile(path, []byte(out), 0o600); err != nil {
 					t.Fatal(err)
 				}
 			}
+
 			want, err := os.ReadFile(path)
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			if diff := cmp.Diff(string(want), out); diff != "" {
 				t.Errorf("help (-want +got); run with -update if it is right:\n%s", diff)
 			}

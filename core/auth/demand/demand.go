@@ -53,12 +53,14 @@ func RequiredFrom(v state.View, user urn.ID, now state.Time) (from state.Time, a
 	if _, ok := identifier.First(v, user); !ok && !feature.FactorsWithoutAddress.Enabled(v) {
 		return 0, false
 	}
+
 	consider := func(org, principal urn.ID) {
 		d, ok := demands.Get(v, demandKey(org, principal))
 		if ok && d.Required && (!asked || d.GraceUntil < from) {
 			from, asked = d.GraceUntil, true
 		}
 	}
+
 	consider("", "")
 	consider("", user)
 	// Administrators can add a member to any number of teams, and the user must log in to leave them.
@@ -71,6 +73,7 @@ func RequiredFrom(v state.View, user urn.ID, now state.Time) (from state.Time, a
 			return !asked || from > now
 		})
 	})
+
 	return from, asked
 }
 

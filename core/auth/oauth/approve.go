@@ -106,6 +106,7 @@ func approve(tx *op.Tx, in *ApproveInput) (Approved, error) {
 	if slices.Contains(strings.Fields(in.Scope), "write") || optional.Or(in.Branch, false) {
 		out.Scope, create.Scopes = "read write", agent.DefaultScopes
 	}
+
 	fingerprint := optional.Or(in.Fingerprint, "")
 	reconnects := feature.OAuthReconnection.Enabled(tx)
 	if reconnects {
@@ -117,27 +118,34 @@ func approve(tx *op.Tx, in *ApproveInput) (Approved, error) {
 			return Approved{}, err
 		}
 	}
+
 	a, err := agent.Add(tx, create, fingerprint)
 	if err != nil {
 		return Approved{}, err
 	}
+
 	if err := checkAccepted(tx, a.OrgID); err != nil {
 		return Approved{}, err
 	}
+
 	if a.Name != in.Name {
 		out.AgentName = a.Name
 	}
+
 	if reconnects {
 		out.OrgID = a.OrgID
 	}
+
 	if in.DryRun {
 		return out, nil
 	}
+
 	out.AgentID, out.BranchID = a.ID, a.EnvironmentID
 	approvals.Put(tx.Tx, &approval{
 		Code: in.Code, Client: digest(in.ClientID), Redirect: digest(in.Redirect), Challenge: in.Challenge, Scope: out.Scope,
 		AgentID: a.ID, CodeUntil: tx.Time() + codeLifetime,
 	})
+
 	deadline.Set(tx, deadlineKind, in.Code, tx.Time()+codeLifetime)
 	return out, nil
 }
@@ -158,21 +166,26 @@ func (in *ApproveInput) prepare(env op.Env) (secret string, err error) {
 		query.Set("state", in.State)
 		in.State = ""
 	}
+
 	issuer, err := issuerOf(env)
 	if err := cmp.Or(err, in.checkFlow(), issuer.checkResource(in.Resource)); err != nil {
 		return "", err
 	}
+
 	if ok, err := mayApprove(env); !ok {
 		return "", err // the log rejects the call
 	}
+
 	c, err := findClient(env, in.ClientID)
 	if err != nil {
 		return "", err
 	}
+
 	to, err := c.redirect(in.Redirect)
 	if err != nil {
 		return "", err
 	}
+
 	in.Name, in.Host = c.displayName(to), receiverOf(to)
 	err = env.Look(func(v *op.View) {
 		if feature.OAuthReconnection.Enabled(v) {
@@ -182,6 +195,7 @@ func (in *ApproveInput) prepare(env op.Env) (secret string, err error) {
 	if err != nil {
 		return "", err
 	}
+
 	query.Set("iss", string(issuer))
 	if in.DryRun {
 		query.Set("error", "access_denied")
@@ -190,6 +204,7 @@ func (in *ApproveInput) prepare(env op.Env) (secret string, err error) {
 		in.Code = digest(secret)
 		query.Set("code", secret)
 	}
+
 	return secret + " " + withQuery(in.Redirect, to, query), nil
 }
 

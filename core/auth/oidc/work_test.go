@@ -36,15 +36,18 @@ func TestLinksOfAUserAreLimited(t *testing.T) {
 			_, err := oidc.Link.Call(t.Context(), user, oidc.LinkInput{Back: back})
 			return err
 		}
+
 		list := func() []oidc.Linked {
 			out, err := oidc.ListLinks.Call(t.Context(), user, oidc.LinksInput{})
 			testkit.ExpectCode(t, "the list", err, "")
 			return out.Links
 		}
+
 		oldest := list()[0]
 		for n := 1; n < limit; n++ {
 			testkit.ExpectCode(t, "a link within the limit", link(n), "")
 		}
+
 		testkit.ExpectCode(t, "a link beyond the limit", link(limit), want.refusal)
 		testkit.ExpectCode(t, "an existing link", link(1), "")
 		_, err = finish(t, s, start(t, s), "subject=2&email=ann@example.com&verified=true")

@@ -106,9 +106,11 @@ func TestPersonalObjectsLeaveWhileTheirOwnerMayShare(t *testing.T) {
 			if len(b.Imports()) != 1 || len(a.Differences()) != 0 || s.concerns(tenancy.EntityMembership, s.otherInOrg) || s.concerns(op.EntityObject, s.object) {
 				t.Fatal("the object must leave, regardless of other members")
 			}
+
 			if !s.concerns(lose(t, s)) {
 				t.Error("the change starts no comparison")
 			}
+
 			a.Compare()
 			if len(b.Imports()) != 0 {
 				t.Error("the copy remains")

@@ -154,9 +154,11 @@ func TestOutcomes(t *testing.T) {
 			if got := receive(t, a, forge(b, c.epoch, 3-c.epoch, c.items...)); got != c.want {
 				t.Errorf("got %s, want %s", got, c.want)
 			}
+
 			if got := string(a.Imports()[urn.ID(origin(1))].Data); strings.ReplaceAll(got, " ", "") != strings.ReplaceAll(c.data, " ", "") {
 				t.Errorf("the copy is %s, want %s", got, c.data)
 			}
+
 			testkit.Must(a, exchange.Traffic.Call, exchange.TrafficInput{ID: a.ID})
 			if all := testkit.Must(a, connector.ListEvidence.Call, connector.PageInput{ID: a.ID}).Items; (len(all) == 1) != (c.want == suspended) {
 				t.Errorf("the evidence is %+v", all)
@@ -221,9 +223,11 @@ func TestRates(t *testing.T) {
 		for n := range c.count {
 			items = append(items, order(int(next)+n, 1, sized(c.size, "x")))
 		}
+
 		if got := receive(t, a, forge(b, 1, next, items...)); got != c.want {
 			t.Fatalf("%+v: got %s", c, got)
 		}
+
 		next = a.Flow().In.Last.Number + 1
 	}
 }
@@ -252,11 +256,13 @@ func TestCompareIntervals(t *testing.T) {
 		}
 		receive(t, a, forge(b, 1, uint64(first), items...))
 	}
+
 	receive(t, a, forge(b, 1, count+1, withdrawal(count-1)))
 	compare := func(in wire.CompareRequest) (answer wire.CompareAnswer, f *fault.Fault) {
 		a.View(func(v *op.View) { answer, f = exchange.Compare(v, a.Row(), &in) })
 		return answer, f
 	}
+
 	for in, want := range map[wire.CompareRequest][]int{
 		{}:                                  {wire.IntervalSize, count - 1 - wire.IntervalSize},
 		{Upto: origin(wire.IntervalSize)}:   {wire.IntervalSize},
@@ -267,6 +273,7 @@ func TestCompareIntervals(t *testing.T) {
 		if f != nil || len(answer.Intervals) != len(want) || answer.Next != "" {
 			t.Fatalf("%+v: %+v, %v", in, answer, f)
 		}
+
 		upto := in.Upto
 		for n, i := range answer.Intervals {
 			listed, f := compare(wire.CompareRequest{Above: i.Above, Upto: i.Upto, Items: true})
@@ -275,10 +282,12 @@ func TestCompareIntervals(t *testing.T) {
 			}
 			upto = i.Above
 		}
+
 		if upto != in.Above {
 			t.Errorf("%+v: the intervals end at %q", in, upto)
 		}
 	}
+
 	if _, f := compare(wire.CompareRequest{Upto: "obj_x"}); f == nil {
 		t.Error("a bound that is not an ID is accepted")
 	}

@@ -50,15 +50,18 @@ func TestOnlyAllowedObjectsLeave(t *testing.T) {
 			t.Errorf("the request contains %s", id)
 		}
 	}
+
 	sendBatch(t, b)
 	b.Send()
 	status := b.Connector().Status
 	if !maps.Equal(status.Dropped, connector.Counts{wire.CodeDeniedByRule: 1, wire.CodeTypeNotAllowed: 1}) || status.Sent.Number != 1 {
 		t.Errorf("dropped %v, sent %+v", status.Dropped, status.Sent)
 	}
+
 	if got := a.Imports()[allowed]; string(got.Data) != `{"n":2}` || got.Origin.Version != 2 {
 		t.Errorf("the copy is %+v", got)
 	}
+
 	connectors.SettleTerms(a, connector.TermsInput{Receive: []string{}})
 	b.Compare()
 	if len(a.Imports()) != 0 {
@@ -230,6 +233,7 @@ func TestRetentionOfTheTrail(t *testing.T) {
 			if err := errors.Join(err, missing, s.Store.Flush(t.Context())); err != nil {
 				t.Fatal(err)
 			}
+
 			s.Store.Clock.Advance(48 * time.Hour)
 			_ = testkit.Fails(t, "", s.Store.Admin(), audit.Prune.Call, audit.PruneInput{To: upto, Head: e.Hash})
 		},
@@ -243,10 +247,12 @@ func TestRetentionOfTheTrail(t *testing.T) {
 					t.Errorf("the traffic is still %s", got)
 				}
 			}
+
 			_ = testkit.Fails(t, fault.NotFound, a.Owner, exchange.GetReceipt.Call, exchange.ReceiptInput{ID: a.ID, Epoch: 1, Number: 1})
 			if got := receive(t, a, forge(b, 1, 1, withdrawal(1))); got != "stale-epoch[{epoch 1}]" {
 				t.Errorf("a repetition without its receipt gets %s", got)
 			}
+
 			connectors.SettleTerms(a, connector.TermsInput{LeaseSeconds: 30})
 			a.Send(a.Share("invoice", `{}`))
 			if got := traffic(b, exchange.TrafficInput{}); got != "r5" || len(b.Imports()) != 5 {

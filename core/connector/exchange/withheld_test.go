@@ -25,6 +25,7 @@ func TestShareOutsideTheTerms(t *testing.T) {
 			t.Errorf("sharing the type %s warns %v", typ, p.Warnings)
 		}
 	}
+
 	b.Send(ids["order"])
 	const memo, zone, quote = "memo withheld type-not-allowed", "zone withheld type-not-allowed", "quote withheld denied-by-rule"
 	for in, want := range map[exchange.TrafficInput][]string{
@@ -46,11 +47,13 @@ func TestShareOutsideTheTerms(t *testing.T) {
 				}
 				in.Cursor, more = string(page.NextCursor), page.HasMore
 			}
+
 			if !slices.Equal(got, want) {
 				t.Errorf("%+v: got %q, want %q", in, got, want)
 			}
 		}
 	}
+
 	if got := traffic(a, exchange.TrafficInput{}); got != "r1" {
 		t.Errorf("the traffic of the partner is %s", got)
 	}

@@ -53,15 +53,18 @@ func TestListingTravelsUnderItsKey(t *testing.T) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}
+
 	next := func(w *world, version string) []byte {
 		w.Play(`pat listing.publish {} << {"name":"total","version":"` + version + `"}`)
 		return w.download()
 	}
+
 	publish("{}", a.download(), fault.StatementInvalid)
 	publish(b.keyInput(), a.download(), fault.StatementInvalid)
 	publish(a.keyInput(), a.download(), "")
 	b.Play(`root listing.list {} copy=items.0.id words=items.0.key_words -> items.*.publisher_id=root
 		root listing.install {"id":"$copy"} -> module_sha256=` + a.Names["digest"])
+
 	testkit.EqualText(t, len(bytes.Fields([]byte(b.Names["words"]))), 6)
 	publish("{}", next(a, "1.1.0"), "")
 	b.Play(`root listing.publish {} << {"name":"total","version":"1.2.0"} -> statement-invalid`)
@@ -85,10 +88,12 @@ func TestChangedByteIsRefused(t *testing.T) {
 			if other == signed[i] {
 				continue
 			}
+
 			files, f := archive.Service{}.Unpack(changed)
 			if f == nil {
 				_, f = marketplace.Verify(files, a.Names["key"])
 			}
+
 			if f == nil {
 				t.Errorf("byte %d can be %q in %q", i, changed[i], signed[max(i-20, 0):i+1])
 			} else if random.IntN(500) == 0 && !fault.Is(b.Send("listing.publish", a.keyInput(), changed), f.Code) {
@@ -96,6 +101,7 @@ func TestChangedByteIsRefused(t *testing.T) {
 			}
 		}
 	}
+
 	testkit.EqualText(t, b.Solo.Length(), entries)
 	b.Play("test chunks {} -> =1")
 }
@@ -161,6 +167,7 @@ func BenchmarkListings(b *testing.B) {
 	if err != nil {
 		b.Fatal(err)
 	}
+
 	b.Cleanup(func() { testkit.EqualText(b, db.Close(), nil) })
 	w := pluginstore.New(b, testkit.Bare(b, db))
 	for i := range 10_000 {
@@ -171,6 +178,7 @@ func BenchmarkListings(b *testing.B) {
 		}
 		w.Play(fmt.Sprintf(`pat listing.publish {"visibility":"public"} << {"name":"plugin-%d","version":"1.0.0","description":%q}`, i, bytes.Repeat([]byte("Checks Invoices. "), 12)))
 	}
+
 	for _, query := range []string{"", "plugin-9999"} {
 		b.Run("query="+query, func(b *testing.B) {
 			var took []time.Duration

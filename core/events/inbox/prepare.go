@@ -27,6 +27,7 @@ func (in *ReceiveInput) prepare(v *op.View, sealer op.Sealer) error {
 	if err != nil {
 		return err
 	}
+
 	r := &request{SignedRequest: in.SignedRequest, source: s, now: time.UnixMicro(int64(v.Time)).UTC()}
 	in.SignedRequest = op.SignedRequest{}
 	// Slack shows the response to a form to its user. It tests the certificate with a form that has no signature.
@@ -34,26 +35,32 @@ func (in *ReceiveInput) prepare(v *op.View, sealer op.Sealer) error {
 	if silent && strings.Contains("&"+r.Body+"&", "&ssl_check=1&") {
 		return &AnsweredError{Receipt{Silent: true}}
 	}
+
 	data, err := r.open(sealer)
 	if err != nil {
 		return err
 	}
+
 	if s.Scheme == Slack && text(data, "type") == "url_verification" && text(data, "challenge") != "" {
 		return &AnsweredError{Receipt{Challenge: text(data, "challenge")}}
 	}
+
 	var messageType string
 	in.Message, messageType = r.identify(data)
 	if id, ok := received(v, v.Time, messageID(s.ID, in.Message)); ok && events.CheckOpen(v, s.ScopeID) == nil {
 		return &AnsweredError{Receipt{EventID: id, Duplicate: true, Silent: silent}}
 	}
+
 	encoded := data.Append(nil)
 	if err := checkData(encoded); err != nil {
 		return err
 	}
+
 	if !feature.InboundPresets.Enabled(v) {
 		in.Data = encoded
 		return checkEarlier(encoded)
 	}
+
 	in.Data = op.JSON("{}") // the log has this member, and it must be an object
 	in.Content = &content{Data: base64.StdEncoding.EncodeToString(encoded), Name: events.InboundName(s.Name, messageType), Silent: silent}
 	in.Content.Hops, err = r.hops()

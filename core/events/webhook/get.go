@@ -49,14 +49,17 @@ func (e *Endpoint) withStatus(v *op.View) Webhook {
 	if !ok || v.Past() {
 		return w
 	}
+
 	w.FailingSince, w.LastSuccessAt, w.Replay = p.Health.FailingSince, p.Health.LastSuccessAt, p.Replay
 	w.DeadDeliveries, w.LastDeadAt = p.Dead, p.LastDeadAt
 	if w.Status != Archived && e.Inherited(v) {
 		w.Status, w.Reason = Disabled, Copied
 	}
+
 	if w.Status != Active {
 		return w
 	}
+
 	switch w.Reason = e.Lapse(v); {
 	case w.Reason != "":
 		w.Status = Disabled
@@ -65,6 +68,7 @@ func (e *Endpoint) withStatus(v *op.View) Webhook {
 	case feature.WebhookFailures.Enabled(v.Now):
 		w.Reason, w.NextAttemptAt = e.delay(v, p)
 	}
+
 	return w
 }
 

@@ -91,11 +91,13 @@ func (p *Progress) apply(tx *op.Tx, part Part, in *ReportInput) {
 		}
 		p.settle(tx, e, &f, o)
 	}
+
 	settleMessages(tx, b, &f, in.Messages)
 	if len(b.Events) > 0 {
 		batches.PutWithoutHistory(tx.Tx, batches.Key(p.ID, b.Slot), b)
 		p.Batches++
 	}
+
 	if p.Replay != nil && part.Replayed != nil && part.Reset >= p.Replay.Reset {
 		r := *p.Replay
 		r.Position, p.Replay = *part.Replayed, &r
@@ -103,17 +105,21 @@ func (p *Progress) apply(tx *op.Tx, part Part, in *ReportInput) {
 			p.Replay = nil
 		}
 	}
+
 	if part.Reset == p.Reset {
 		p.Health = part.Health
 	} else {
 		f.throttledUntil = 0
 	}
+
 	if feature.WebhookFailures.Enabled(tx) {
 		p.recordFailures(tx, e, &f, in.Hops)
 	}
+
 	if e.Plugin != nil {
 		recordRuns(tx, e.Plugin, b, &f)
 	}
+
 	p.Position, p.Reported = later(p.Position, part.Position), tx.Revision()
 	p.trim(tx)
 	progress.Put(tx.Tx, p)
@@ -129,17 +135,20 @@ func (p *Progress) settle(tx *op.Tx, e *Endpoint, f *failures, o Outcome) {
 	if p.Undelivered > 0 {
 		u, _ = undelivered.Get(tx, undeliveredKey(p.ID, o.EventID))
 	}
+
 	if o.Result == Delivered || o.Result == Skipped {
 		if u != nil {
 			p.remove(tx, u)
 		}
 		return
 	}
+
 	f.count++
 	if u == nil {
 		u = &undeliveredEvent{Endpoint: p.ID, Event: o.EventID}
 		p.Undelivered++
 	}
+
 	u.Suppressed, u.Last = o.Result == Suppressed, cmp.Or(o.Attempt, u.Last)
 	row, waits := u.waiting(tx)
 	if !waits && !u.Suppressed && !o.Requested {
@@ -148,6 +157,7 @@ func (p *Progress) settle(tx *op.Tx, e *Endpoint, f *failures, o Outcome) {
 		u.Row = row.ID
 		p.setDead(u, false)
 	}
+
 	switch {
 	case u.Suppressed && waits:
 		outbox.Settle(tx, outbox.Outcome{Result: outbox.AccessRevoked}.Of(row))
@@ -158,5 +168,6 @@ func (p *Progress) settle(tx *op.Tx, e *Endpoint, f *failures, o Outcome) {
 		}
 		p.setDead(u, f.settle(tx, row, o.Attempt, failure) && feature.WebhookFailures.Enabled(tx))
 	}
+
 	undelivered.Put(tx.Tx, u)
 }

@@ -75,17 +75,21 @@ var Resume = op.NewCommand(Ops, op.Spec[ResumeInput, Webhook]{
 	if err == nil {
 		err = e.checkConfigured(tx)
 	}
+
 	if err != nil {
 		return Webhook{}, err
 	}
+
 	p, _ := ProgressOf(tx, e.ID)
 	sending := e.Status == Active && p.Health.UnreachableSince == 0 && p.ThrottledUntil <= tx.Time()
 	if sending && (in.From != "now" || !feature.WebhookResets.Enabled(tx)) {
 		return e.shown(tx.View()), nil
 	}
+
 	if in.From == "now" {
 		p.dropBacklog(tx)
 	}
+
 	p.reset(tx)
 	before := *e
 	e.Status, e.Reason, e.UpdatedAt = Active, "", 0 // it is recorded even if it was only unreachable

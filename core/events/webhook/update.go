@@ -48,25 +48,31 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Webhook]{
 	if err != nil {
 		return Webhook{}, err
 	}
+
 	if f := tx.CheckVersion(e.Version, 0); f != nil {
 		return Webhook{}, f
 	}
+
 	before := *e
 	if in.URL != "" {
 		err = e.setURL(tx, "update", in.URL)
 	}
+
 	if err := cmp.Or(err, e.setScope(tx, in.ScopeID.Or(e.ScopeID))); err != nil {
 		return Webhook{}, err
 	}
+
 	if feature.WebhookPrivacy.Enabled(tx) && !sameOrigin(e.URL, before.URL) {
 		e.Headers = nil
 	}
+
 	e.Name, e.Headers = in.Name.Or(e.Name), in.or(e.Headers, tx.Time())
 	e.EventTypes, e.TargetTypes = set(in.EventTypes.Or(e.EventTypes)), set(in.TargetTypes.Or(e.TargetTypes))
 	e.Payload, e.Ordering = cmp.Or(in.Payload, e.Payload), cmp.Or(in.Ordering, e.Ordering)
 	if e.URL != before.URL && e.Status == Disabled {
 		e.Status, e.Reason = Active, ""
 	}
+
 	e.save(tx, "update", &before)
 	return e.shown(tx.View()), nil
 })

@@ -31,9 +31,11 @@ func TestKeysRequireRecentLogin(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	create := func() (apikey.CreateOutput, error) {
 		return apikey.Create.Call(t.Context(), s.As(as.AccessToken), apikey.CreateInput{PrincipalID: p.ID, Name: "program"})
 	}
+
 	made, err := create()
 	testkit.ExpectCode(t, "a key in a new session", err, "")
 	s.Clock.Advance(time.Hour)
@@ -309,11 +311,13 @@ func TestKeysAreBounded(t *testing.T) {
 	if testing.Short() {
 		t.Skip("creates 1000 keys")
 	}
+
 	s := testkit.New(t)
 	alice := s.User("alice")
 	create := func() (apikey.CreateOutput, error) {
 		return apikey.Create.Call(t.Context(), alice, apikey.CreateInput{PrincipalID: "alice", Name: "program"})
 	}
+
 	var last apikey.CreateOutput
 	for range 999 {
 		made, err := create()
@@ -322,13 +326,16 @@ func TestKeysAreBounded(t *testing.T) {
 		}
 		last = made
 	}
+
 	if _, err := create(); !fault.Is(err, fault.LimitExceeded) {
 		t.Errorf("one too many: %v", err)
 	}
+
 	s.Refused(fault.LimitExceeded, alice, "key.issue", issueFor("alice"))
 	if _, err := apikey.Revoke.Call(t.Context(), alice, apikey.RevokeInput{ID: last.Key.ID}); err != nil {
 		t.Fatal(err)
 	}
+
 	if _, err := create(); err != nil {
 		t.Errorf("in the place of another: %v", err)
 	}

@@ -28,6 +28,7 @@ func TestCopiedKeysAreSuspended(t *testing.T) {
 	if in = signin.Login(t, s); fmt.Sprint(in.Methods) != "[recovery]" || in.Options != nil || in.AccessToken != "" {
 		t.Errorf("a later login returned %+v", in)
 	}
+
 	_, err = signin.ByPasskey(s, signin.PasskeyChallenge(t, s), key)
 	signin.WantFlaw(t, "without a password", err, fault.Unauthenticated, "unknown")
 	typed := " " + strings.ToLower(strings.ReplaceAll(codes[0], "-", " "))
@@ -38,11 +39,13 @@ func TestCopiedKeysAreSuspended(t *testing.T) {
 	if len(list.Methods) != 1 || list.Methods[0].Status != "suspended" || !list.Enabled {
 		t.Errorf("listed: %+v", list)
 	}
+
 	trail, err := audit.Entries.Call(t.Context(), s.Admin(), audit.EntriesInput{Filter: audit.Filter{Action: "alert"}})
 	testkit.ExpectCode(t, "the trail", err, "")
 	if len(trail.Items) != 1 || trail.Items[0].TargetID != signin.Self(t, s, out.AccessToken) {
 		t.Errorf("the alerts are %+v", trail.Items)
 	}
+
 	_, err = auth.Remove.Call(t.Context(), s.As(out.AccessToken), auth.RemoveInput{ID: list.Methods[0].ID})
 	testkit.ExpectCode(t, "remove it", err, "")
 	s.Verify()
@@ -58,6 +61,7 @@ func TestSlowLoginsSuspendNoKey(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	again := signin.Login(t, s)
 	_, err = signin.ShowKey(s, fast.ChallengeID, key.Sign(fast.Options.Challenge))
 	testkit.ExpectCode(t, "the second", err, "")
@@ -67,12 +71,14 @@ func TestSlowLoginsSuspendNoKey(t *testing.T) {
 	if err := op.Unmarshal(c.Items[0].Input, &in); err != nil {
 		t.Fatal(err)
 	}
+
 	in.ID = again.ChallengeID
 	c.Items[0].Input, _ = op.Marshal(in)
 	out, refused := s.Judge(&c)
 	if refused != nil {
 		t.Fatal(refused)
 	}
+
 	testkit.ExpectCode(t, "what came late", op.Refuse(auth.VerifyFactor.Operation, out.Outputs[0]), fault.MFAInvalid)
 	if in := signin.Login(t, s); in.Options == nil {
 		t.Error("the key is suspended")

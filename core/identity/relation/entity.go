@@ -43,13 +43,16 @@ func revert(tx *op.Tx, now, was *Relationship) error {
 	} else {
 		next.Lifecycle = identity.Archived
 	}
+
 	if next.Lifecycle == now.Lifecycle && bytes.Equal(next.Metadata, now.Metadata) {
 		return op.NothingToRevert("the relationship is already as it was")
 	}
+
 	if next.Lifecycle == identity.Active {
 		if f := checkEnds(tx, next.ParentID, next.ChildID); f != nil {
 			return f
 		}
+
 		if now.Lifecycle != identity.Active {
 			if err := tx.View().CheckEffect("create", op.None, op.Principal(next.ParentID)); err != nil {
 				return err
@@ -63,9 +66,11 @@ func revert(tx *op.Tx, now, was *Relationship) error {
 			}
 		}
 	}
+
 	if next.Lifecycle != now.Lifecycle && next.Lifecycle == identity.Archived {
 		next.Left = now.ChildID == tx.Caller.ID && feature.Offers.Enabled(tx)
 	}
+
 	next.write(tx)
 	return nil
 }

@@ -28,6 +28,7 @@ func TestBackupLastsAsLongAsTheSession(t *testing.T) {
 				return &gateway.StreamedAnswer{Trace: op.Record{Entity: system.Entity}, Open: func() (io.ReadCloser, error) { return endless, nil }}, nil
 			}}
 		})
+
 		signin.Register(t, s)
 		_, err := identity.Permit.Call(t.Context(), s.Admin(), identity.PermitInput{ID: signin.UserID(t, s), Permission: op.Administer})
 		testkit.ExpectCode(t, "permit", err, "")

@@ -25,6 +25,7 @@ func TestDisableSoleOwner(t *testing.T) {
 		ann, org urn.ID
 		as       op.Runner
 	}
+
 	for _, row := range []struct {
 		name  string
 		level uint64
@@ -61,9 +62,11 @@ func TestDisableSoleOwner(t *testing.T) {
 					t.Errorf("the members are %v", f.Members)
 				}
 			}
+
 			if _, err := auth.Me.Call(t.Context(), x.as, auth.MeInput{}); (err == nil) != (row.want != "") {
 				t.Errorf("afterwards, the session answers %v", err)
 			}
+
 			for _, id := range []urn.ID{x.org, scope.ID} {
 				out, err := tenancy.IsMember.Call(t.Context(), s.Admin(), tenancy.StandingInput{ID: id, PrincipalID: bob})
 				testkit.ExpectCode(t, "look", err, "")

@@ -63,6 +63,7 @@ func TestPermissionsRequireRecentLogin(t *testing.T) {
 		in, err = session.Refresh.Call(t.Context(), s.As(""), session.RefreshInput{Token: in.RefreshToken})
 		testkit.ExpectCode(t, "refresh", err, "")
 	}
+
 	old, fresh := s.As(in.AccessToken), s.As(signin.Login(t, s).AccessToken)
 	for _, row := range []struct{ op, input string }{
 		{"principal.suspend", `{"id":"bob"}`},
@@ -79,6 +80,7 @@ func TestPermissionsRequireRecentLogin(t *testing.T) {
 		_, err = fresh.Run(t.Context(), call)
 		testkit.ExpectCode(t, row.op+" in a new one", err, "")
 	}
+
 	name := "Ann"
 	_, err = auth.UpdateMe.Call(t.Context(), old, auth.UpdateMeInput{DisplayName: &name})
 	testkit.ExpectCode(t, "what is her own", err, "")

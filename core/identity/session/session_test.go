@@ -32,6 +32,7 @@ func TestLifetimes(t *testing.T) {
 		}
 		return err
 	}
+
 	s.Clock.Advance(14 * time.Minute)
 	testkit.ExpectCode(t, "within a quarter of an hour", signin.Me(s, now.AccessToken), "")
 	s.Clock.Advance(time.Minute)
@@ -41,6 +42,7 @@ func TestLifetimes(t *testing.T) {
 		testkit.ExpectCode(t, "with the next token", signin.Me(s, now.AccessToken), "")
 		s.Clock.Advance(143 * time.Hour)
 	}
+
 	testkit.ExpectCode(t, "refreshed once more", refresh(), "")
 	s.Clock.Advance(10 * time.Hour)
 	testkit.ExpectCode(t, "behind 30 days", refresh(), fault.TokenExpired)
@@ -75,19 +77,23 @@ func TestRollbackRestoresNoSessions(t *testing.T) {
 	if _, err := session.Revoke.Call(t.Context(), s.As(later.AccessToken), session.RevokeInput{ID: tokens.SessionID}); err != nil {
 		t.Fatal(err)
 	}
+
 	if _, err := auth.Change.Call(t.Context(), s.As(later.AccessToken), auth.ChangeInput{Current: signin.Password, New: "Battery-Staple-8"}); err != nil {
 		t.Fatal(err)
 	}
+
 	var user urn.ID
 	if p, err := identity.Me.Call(t.Context(), s.As(later.AccessToken), identity.MeInput{}); err != nil {
 		t.Fatal(err)
 	} else {
 		user = p.ID
 	}
+
 	for _, id := range []urn.ID{tokens.SessionID, later.SessionID, user} {
 		// It may be rejected, or find nothing to revert.
 		_, _ = temporal.Create.Call(t.Context(), s.Admin(), temporal.CreateInput{Target: string(id), At: fmt.Sprint(before), Reason: "test"})
 	}
+
 	testkit.ExpectCode(t, "a session that was ended", signin.Me(s, tokens.AccessToken), fault.SessionRevoked)
 	testkit.ExpectCode(t, "one that began since", signin.Me(s, later.AccessToken), fault.SessionRevoked)
 	_, err := signin.Try(s, signin.Password)

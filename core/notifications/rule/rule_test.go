@@ -40,6 +40,7 @@ func TestRuleInputs(t *testing.T) {
 	} {
 		s.Expect(c.as, rule.Create.Name, `{"event_types":["object.*"],`+c.members+`}`, c.want)
 	}
+
 	s.Expect("alice", rule.Create.Name, `{"event_types":[],`+own+`}`, "at least 1")
 	s.Expect("alice", rule.Create.Name, `{"event_types":["object.eaten"],`+own+`}`, "not an event type")
 }

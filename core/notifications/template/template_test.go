@@ -37,6 +37,7 @@ func TestInvalidTemplates(t *testing.T) {
 			}
 		}
 	}
+
 	if page, err := template.ListOf.Call(t.Context(), owner, template.ListOfInput{OrgID: urn.ID(org)}); err != nil || page.Items[0].Source != template.BuiltIn {
 		t.Errorf("%+v, %v", page, err)
 	}

@@ -119,6 +119,7 @@ func linked(v *op.View, in LinkInput) (use *op.Operation, target *objects.Header
 	if err := v.RequireLevel("read", op.Read, op.Object(in.ID)); err != nil {
 		return nil, nil, err
 	}
+
 	if in.Method != methodPut {
 		if f := op.Authorize(Get.Operation, *v, GetInput{ID: in.ID}).Fault(op.Read); f != nil {
 			return nil, nil, f
@@ -128,15 +129,19 @@ func linked(v *op.View, in LinkInput) (use *op.Operation, target *objects.Header
 		}
 		return Get.Operation, target, mayLinkDownload(v, target.ID)
 	}
+
 	if f := op.Authorize(Put.Operation, *v, PutInput{ID: in.ID}).Fault(op.Write); f != nil {
 		return nil, nil, f
 	}
+
 	if f := system.CheckLevel(v, Put.Name, feature.Files.Level()); f != nil {
 		return nil, nil, f
 	}
+
 	if err := checkParent(v, in.ID); err != nil {
 		return nil, nil, err
 	}
+
 	target, _ = objects.Find(v, in.ID)
 	return Put.Operation, target, mayLinkUpload(v, in.ID)
 }

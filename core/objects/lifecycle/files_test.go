@@ -25,6 +25,7 @@ func TestRulesRemoveManyFiles(t *testing.T) {
 			testkit.Call(t, w.Alice, op.Call{Op: blob.Put.Name, Body: strings.NewReader("bytes"), BodySize: 5}, map[string]any{"id": id, "key": fmt.Sprint(i)})
 		}
 	}
+
 	for _, action := range []string{"delete", "purge"} {
 		conditions := op.JSON(`{"retention":{"action":"` + action + `","after_days":1}}`)
 		rule := testkit.Do(t, w.Admin(), rules.Create.Call, rules.CreateInput{Name: action, Type: rules.TypeRetention, Effect: rules.Deny, Conditions: conditions})
@@ -36,6 +37,7 @@ func TestRulesRemoveManyFiles(t *testing.T) {
 		w.Finish()
 		testkit.EqualText(t, testkit.Do(t, w.Admin(), lifecycle.PreviewRule.Call, in).LastRun.Count, 2*perObject)
 	}
+
 	testkit.EqualText(t, w.Rows("file_name", "file_content", "file_part", "purge_removal"), 0)
 	testkit.EqualText(t, w.Rows("content_key"), 2)
 	w.Verify()

@@ -63,10 +63,12 @@ func TestStepEndsWhenItsWorkIsUsedUp(t *testing.T) {
 		scope := testkit.Do(t, una, tenancy.Create.Call, tenancy.CreateInput{Name: "empty", ParentID: id}).ID
 		testkit.Do(t, una, rules.Bind.Call, rules.BindInput{ID: longer.ID, TargetType: rules.TargetScope, TargetID: string(scope)})
 	}
+
 	first := testkit.Do(t, w.Gateway.System(), lifecycle.Step.Call, *step)
 	if first.Count == 0 || int(first.Count) >= len(step.Items)-1 {
 		t.Fatalf("the first step deleted %d of %d objects", first.Count, len(step.Items))
 	}
+
 	causes := w.WatchCauses(lifecycle.Step.Name)
 	w.Finish()
 	last := testkit.Do(t, una, lifecycle.PreviewRule.Call, rule).LastRun
@@ -150,6 +152,7 @@ func TestPurgeRemovesThePointersOfFindings(t *testing.T) {
 			testkit.Call(t, w.Alice, op.Call{Op: leak.Dismiss.Name}, map[string]any{"id": secret, "object_id": id})
 		}
 	}
+
 	testkit.Do(t, w.Alice, objects.Delete.Call, objects.DeleteInput{ID: id})
 	testkit.Do(t, w.Alice, lifecycle.Purge.Call, lifecycle.PurgeInput{ID: id})
 	w.Finish()
@@ -158,6 +161,7 @@ func TestPurgeRemovesThePointersOfFindings(t *testing.T) {
 		(&state.ScanPosition{Budget: 10}).Walk(v, key.SecretFinding, func(_ key.Key, _ []byte, row any) { pointers = append(pointers, row.(*leak.Occurrence).Pointer) }, nil)
 		return nil
 	})
+
 	testkit.EqualText(t, pointers, []string{"", ""})
 	w.Verify()
 }
@@ -175,12 +179,14 @@ func TestPurgeLeavesNoRows(t *testing.T) {
 		testkit.Do(t, w.Alice, blob.CreateUpload.Call, blob.CreateUploadInput{ObjectID: id, Key: "later", Length: new(int64(5))})
 		return id
 	}
+
 	count := func() (all []int) {
 		for _, name := range []string{"content_key", "file_name", "file_content", "file_part", "upload", "purge_removal"} {
 			all = append(all, w.Rows(name))
 		}
 		return all
 	}
+
 	neighbour := fill(1)
 	before := count()
 	id := fill(250)
@@ -199,6 +205,7 @@ func TestPurgeLeavesNoRows(t *testing.T) {
 		}
 		return nil
 	})
+
 	testkit.Do(t, w.Alice, objects.Versions.Call, objects.VersionsInput{ID: neighbour})
 	w.Verify()
 }

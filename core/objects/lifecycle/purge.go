@@ -97,10 +97,12 @@ func filesToDecide(v state.View, id urn.ID) iter.Seq[urn.ID] {
 		if !feature.Effects.Enabled(v) {
 			return
 		}
+
 		denials, first := rules.LoadDenials(v), true
 		if denials == nil {
 			return
 		}
+
 		for file := range objects.FilesAfter(v, id, "") {
 			state.Charge(v, state.RecordWork/4)
 			if file.ErasedAt != 0 || !first && !denials.BoundTo(file.ID) {

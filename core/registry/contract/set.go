@@ -92,41 +92,51 @@ func set(tx *op.Tx, in SetInput) (Contract, error) {
 	if err != nil {
 		return Contract{}, err
 	}
+
 	c, exists := contracts.Get(tx, keyOf(org, in.Type))
 	if !exists {
 		c = &Contract{Type: in.Type, OrgID: org, CreatedAt: tx.Time()}
 	}
+
 	if f := tx.CheckVersion(c.Version, in.Version); f != nil {
 		return Contract{}, f
 	}
+
 	if c.Status != Active && isFull(tx, org) {
 		return Contract{}, fault.New(fault.LimitExceeded, "an organization can have at most %d contracts; archive one first", maxPerOrg)
 	}
+
 	edition := cmp.Or(in.Edition, defaultEdition(tx, in.Schema, c))
 	if feature.ContractEditions.Enabled(tx) {
 		if err := askValid(tx, in, edition); err != nil {
 			return Contract{}, err
 		}
 	}
+
 	references, f := c.nextReferences(in)
 	if f != nil {
 		return Contract{}, f
 	}
+
 	order, f := c.nextOrder(in)
 	if f != nil {
 		return Contract{}, f
 	}
+
 	content := Content{
 		Schema: in.Schema, Mode: cmp.Or(in.Mode, ModeEnforce), Formats: cmp.Or(in.Formats, FormatsAssert), Description: in.Description, Status: Active,
 		References: references, FieldOrder: order,
 	}
+
 	if err := c.checkCascades(tx, content); err != nil {
 		return Contract{}, err
 	}
+
 	action := "update"
 	if !exists {
 		action, c.ID = "create", tx.NewID(prefix)
 	}
+
 	tx.SetReason(in.Reason)
 	out := c.change(tx, action, content.withEdition(edition))
 	out.Warning = c.warnOfTargets(tx, in.References)

@@ -42,12 +42,14 @@ func TestOfficialSuite(t *testing.T) {
 	if suite == "" {
 		t.Skip("needs TEST_WEIR_JSON_SCHEMA_SUITE; see docs/internals/testing.md")
 	}
+
 	user, passed := testkit.New(t).User("alice"), 0
 	for folder, dialect := range suiteDialects {
 		files, _ := filepath.Glob(filepath.Join(suite, folder, "*.json"))
 		if len(files) == 0 {
 			t.Logf("%s has no tests", folder)
 		}
+
 		for _, file := range files {
 			name := folder + "/" + filepath.Base(file)
 			for _, c := range readSuite(t, file) {
@@ -64,9 +66,11 @@ func TestOfficialSuite(t *testing.T) {
 			}
 		}
 	}
+
 	if passed == 0 {
 		t.Error("no test passed")
 	}
+
 	t.Logf("%d tests passed", passed)
 }
 

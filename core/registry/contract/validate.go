@@ -27,12 +27,14 @@ func (in *Trial) schemas(v *op.View) ([]Schema, *fault.Fault) {
 			return nil, f
 		}
 	}
+
 	stored := Applying(v, in.Type, OrgOfCall(v))
 	if len(in.Schema) > 0 {
 		slices.Reverse(stored) // the call's own contract decides first, as in set
 		s := NewSchema(in.Schema, in.Formats, cmp.Or(in.Edition, defaultEdition(v.Now, in.Schema, stored...)))
 		return []Schema{s}, op.UseIn[Validator](v).Compile(s, op.TurnOf(v))
 	}
+
 	var all []Schema
 	for _, c := range stored {
 		s := c.schema()
@@ -47,9 +49,11 @@ func (in *Trial) schemas(v *op.View) ([]Schema, *fault.Fault) {
 		}
 		all = append(all, s)
 	}
+
 	if all == nil {
 		return nil, fault.New(fault.NotFound, "this type has no active contract; send a schema, or name the organization of the contract in the header Weir-Org")
 	}
+
 	return all, nil
 }
 

@@ -56,6 +56,7 @@ func TestRedactionRulesPerTarget(t *testing.T) {
 		_, code := stage.Do(s.Stage, "root", rules.Bind.Call, rules.BindInput{ID: id, TargetType: rules.TargetObjectType, TargetID: "note"})
 		return id, code
 	}
+
 	var last urn.ID
 	for i := range 21 {
 		id, code := bind(hides)
@@ -65,11 +66,13 @@ func TestRedactionRulesPerTarget(t *testing.T) {
 			last = id
 		}
 	}
+
 	idle, code := bind(`{}`)
 	enable := rules.UpdateInput{ID: idle, Conditions: op.JSON(hides)}
 	if _, enabled := stage.Do(s.Stage, "root", rules.Update.Call, enable); code != "" || enabled != fault.LimitExceeded {
 		t.Errorf("binding a rule without paths: %q; adding them: %q", code, enabled)
 	}
+
 	stage.Must(s.Stage, "root", rules.Archive.Call, rules.RuleInput{ID: last})
 	stage.Must(s.Stage, "root", rules.Update.Call, enable)
 }

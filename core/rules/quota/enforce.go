@@ -35,9 +35,11 @@ func EnforceFrom(tx *op.Tx, first int) *fault.Fault {
 	for i := range records {
 		a.addRecord(tx, &records[i])
 	}
+
 	if f := EnforceStored(tx); f != nil {
 		return f
 	}
+
 	var budget shareBudget
 	for _, s := range a.order {
 		var f *fault.Fault
@@ -53,6 +55,7 @@ func EnforceFrom(tx *op.Tx, first int) *fault.Fault {
 			return f
 		}
 	}
+
 	return nil
 }
 

@@ -170,15 +170,18 @@ var Set = op.NewCommand(Ops, op.Spec[SetInput, Quotas]{
 	if !ok || h.Kind != tenancy.KindOrg {
 		return Quotas{}, op.NotFound()
 	}
+
 	r := in.row()
 	record := op.Record{Action: "update", Entity: Entity, TargetID: in.ID, ScopeID: in.ID}
 	before, had := find(tx, in.ID)
 	if had {
 		r.Version, record.Before = before.Version, before
 	}
+
 	if f := system.CheckVersion(tx, r.Version, in.Version); f != nil {
 		return Quotas{}, f
 	}
+
 	r.put(tx)
 	record.After = r
 	tx.Record(record)
@@ -186,9 +189,11 @@ var Set = op.NewCommand(Ops, op.Spec[SetInput, Quotas]{
 	for i := range out.Items {
 		out.Items[i].Former = !feature.SoftQuotas.Enabled(tx)
 	}
+
 	if !h.OwnsObjects && feature.Oversight.Enabled(tx) {
 		out.Warnings = []string{notOwning}
 	}
+
 	return out, nil
 })
 

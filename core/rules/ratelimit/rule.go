@@ -157,6 +157,7 @@ func countRecords(tx *op.Tx) *fault.Fault {
 		rule rules.Terms
 		n    int64
 	}
+
 	var sums []sum
 	positions := map[urn.ID]int{}
 	records := tx.Records()
@@ -166,14 +167,17 @@ func countRecords(tx *op.Tx) *fault.Fault {
 		if !ok || isFree(tx, o, r) || r.By != nil || r.ByCluster || r.Denied {
 			continue
 		}
+
 		scope := r.ScopeID
 		if o.Imposed && feature.ImposedAccess.Enabled(tx) {
 			scope = ""
 		}
+
 		request, counts := requestOf(tx, r)
 		if !counts {
 			continue
 		}
+
 		for _, rule := range rules.TermsFor(tx, kind, &request, scope) {
 			at, known := positions[rule.RuleID]
 			if !known {
@@ -185,6 +189,7 @@ func countRecords(tx *op.Tx) *fault.Fault {
 				at, sums = len(sums), append(sums, sum{terms: t, rule: rule})
 				positions[rule.RuleID] = at
 			}
+
 			s := &sums[at]
 			state.Charge(tx, len(s.Actions))
 			if len(s.Actions) == 0 || slices.Contains(s.Actions, request.Action) {
@@ -192,6 +197,7 @@ func countRecords(tx *op.Tx) *fault.Fault {
 			}
 		}
 	}
+
 	for _, s := range sums {
 		if s.n == 0 {
 			continue
@@ -201,5 +207,6 @@ func countRecords(tx *op.Tx) *fault.Fault {
 				With("policy", string(s.rule.RuleID)).With("limit", s.Max).With("retry_after", wait)
 		}
 	}
+
 	return nil
 }

@@ -41,15 +41,19 @@ func (b *Batch) redrive(j *row) *fault.Fault {
 	case feature.JobsOfArchivedOwners.Enabled(b.tx) && OwnerArchived(b.tx, j.OwnerID):
 		return j.inWrongStatus("the owner of the job is archived; roll that back first, or discard the job")
 	}
+
 	if other := b.store.duplicate(j); other != nil {
 		return fault.New(fault.AlreadyExists, "the job %s has the same unique key; cancel it, or wait until it has ended", other.ID)
 	}
+
 	if f := b.checkRoom(j); f != nil {
 		return f
 	}
+
 	b.store.update(j, func() {
 		j.Revision, j.Progress = b.tx.Revision(), Progress{Status: Queued, AvailableAt: b.tx.Time(), CreatedAt: j.CreatedAt, KeyID: j.KeyID}
 	})
+
 	b.list(j, audit.JobChange{Outcome: Redriven})
 	return nil
 }

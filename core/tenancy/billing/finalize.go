@@ -64,6 +64,7 @@ func closeMonth(tx *op.Tx, org *tenancy.Header, month state.Time) (hasError bool
 	if isClosed(tx, org.ID, month) {
 		return false
 	}
+
 	if !feature.Proration.Enabled(tx) {
 		i, ok := plainDraft(tx, org, month, tx.Time())
 		if ok && i.Total != nil {
@@ -71,14 +72,17 @@ func closeMonth(tx *op.Tx, org *tenancy.Header, month state.Time) (hasError bool
 		}
 		return ok && i.Total == nil
 	}
+
 	b := newBook(tx, org, tx.Time())
 	i, ok := b.draftUpTo(month)
 	for _, draft := range b.drafts {
 		draft.finalize(tx)
 	}
+
 	if len(b.drafts) > 0 {
 		saveBalances(tx, org.ID, b.balances)
 	}
+
 	return ok && i.Total == nil
 }
 

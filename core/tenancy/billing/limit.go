@@ -93,30 +93,37 @@ func (l Limit) Observe(tx *op.Tx, org urn.ID, used int64) {
 	if used > l.Limit {
 		tx.Exceed(op.Excess{Metric: l.Metric, Limit: l.Limit})
 	}
+
 	if !l.Near(used) || !feature.Billing.Enabled(tx) {
 		return
 	}
+
 	actions := []string{ActionWarn, ActionReach}
 	if used < l.Limit {
 		actions = actions[:1]
 	}
+
 	n, ok := noticeTable.Find(tx, org)
 	if month := tx.Time().Month(0); !ok || n.Month != month {
 		n = &notices{OrgID: org, Month: month}
 	}
+
 	earlier, done := func(p passed) bool { return p.Limit.sameAs(l) }, 0
 	if i := slices.IndexFunc(n.Passed, earlier); i >= 0 && n.Passed[i].Limit.Limit == l.Limit {
 		done = n.Passed[i].Thresholds
 	}
+
 	if done >= len(actions) {
 		return
 	}
+
 	n.Passed = append(slices.DeleteFunc(slices.Clone(n.Passed), earlier), passed{l, len(actions)})
 	noticeTable.Put(tx.Tx, n)
 	facts := []fault.Member{{Name: "metric", Value: l.Metric}, {Name: "limit", Value: l.Limit}, {Name: "used", Value: used}}
 	if l.Window != "" {
 		facts = append(facts, fault.Member{Name: "window", Value: l.Window})
 	}
+
 	for _, action := range actions[done:] { // by the cluster, so that no rollback of the command selects them
 		tx.Record(op.Record{Action: action, Entity: EntityQuota, TargetID: org, ScopeID: org, Metadata: facts, By: &op.Actor{Caller: op.Caller{ID: op.System}}})
 	}

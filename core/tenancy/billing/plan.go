@@ -179,13 +179,16 @@ var SetPlan = op.NewCommand(Plans, op.Spec[PlanInput, Plan]{
 	if before, ok := findPlan(tx, r.TargetID); ok {
 		p, r.Action, r.Before = *before, "update", before.shown()
 	}
+
 	if f := tx.CheckVersion(p.Version, 0); f != nil {
 		return Plan{}, f
 	}
+
 	content := &Plan{Terms: in.Terms, Prorate: in.Prorate}
 	if p.equal(content) {
 		return p.shown(), nil
 	}
+
 	affectsMonths := p.Version > 0 && (p.Currency != in.Currency || in.Prorate && !p.Prorate)
 	p = p.next(tx, content)
 	if affectsMonths && feature.Proration.Enabled(tx) {
@@ -193,6 +196,7 @@ var SetPlan = op.NewCommand(Plans, op.Spec[PlanInput, Plan]{
 			return Plan{}, err
 		}
 	}
+
 	r.After = p.shown()
 	tx.Record(r)
 	return p.shown(), nil

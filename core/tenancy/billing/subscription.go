@@ -156,6 +156,7 @@ func (s *schedule) add(tx *op.Tx, p *period) error {
 	case plan.Archived:
 		return fault.New(fault.InvalidTransition, "the plan is archived and accepts no new subscriptions; choose another one")
 	}
+
 	if feature.Proration.Enabled(tx) {
 		p.First = p.Number
 		if s.Current.Number != 0 && s.Current.EffectiveAt.Month(0) == p.EffectiveAt.Month(0) {
@@ -167,6 +168,7 @@ func (s *schedule) add(tx *op.Tx, p *period) error {
 		cutUsage(tx, p.OrgID, p.EffectiveAt)
 		stored.Cut(tx, p.OrgID, p.EffectiveAt)
 	}
+
 	periods.Insert(tx.Tx, p)
 	p.scheduleInvoice(tx)
 	if p.EffectiveAt > tx.Time() {
@@ -174,6 +176,7 @@ func (s *schedule) add(tx *op.Tx, p *period) error {
 	} else {
 		s.Current = *p
 	}
+
 	return nil
 }
 

@@ -79,22 +79,27 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, CreateOutput]{
 	if !ok || org.Kind != tenancy.KindOrg {
 		return CreateOutput{}, op.NotFound()
 	}
+
 	if f := org.CheckOpen(); f != nil {
 		return CreateOutput{}, f
 	}
+
 	if in.ExpiresAt <= tx.Time() {
 		detail := "must be in the future"
 		return CreateOutput{}, fault.New(fault.PastExpiration, "expires_at %s", detail).
 			At(fault.Item{Pointer: "/expires_at", Code: string(fault.PastExpiration), Detail: detail})
 	}
+
 	member, f := inviter(tx, org, in.Role)
 	if f != nil {
 		return CreateOutput{}, f
 	}
+
 	grants, err := in.parseGrants(tx)
 	if err != nil {
 		return CreateOutput{}, err
 	}
+
 	waiting := Pending(tx, org.ID, in.Named)
 	r := &Row{
 		ID: tx.NewID(urn.PrefixInvitation), OrgID: org.ID, Identifier: in.Named, Role: in.Role, Status: StatusPending, Grants: grants,
@@ -106,12 +111,14 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, CreateOutput]{
 			return CreateOutput{}, err
 		}
 	}
+
 	r.put(tx, actionCreate, nil)
 	for _, old := range waiting {
 		if !old.storeEnd(tx, org) {
 			old.finish(tx, actionRevoke, revokedByCaller(tx))
 		}
 	}
+
 	return CreateOutput{Invitation: r.shown(tx, org, tx.Time())}, nil
 })
 

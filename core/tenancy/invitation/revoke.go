@@ -32,6 +32,7 @@ var Revoke = op.NewCommand(Ops, op.Spec[Input, Invitation]{
 	if !ok || !tx.View().InOrg(op.Scope(o.ID)) {
 		return Invitation{}, system.MissingTarget(tx.View(), actionRevoke, op.Target{Entity: Entity, ID: in.ID})
 	}
+
 	if tx.Caller.ID == r.InvitedBy {
 		if err := r.checkRules(tx.View(), actionRevoke); err != nil {
 			return Invitation{}, err
@@ -49,9 +50,11 @@ var Revoke = op.NewCommand(Ops, op.Spec[Input, Invitation]{
 			return Invitation{}, err
 		}
 	}
+
 	if f := r.ended(tx, o, tx.Time()).checkPending(); f != nil {
 		return Invitation{}, f
 	}
+
 	r.finish(tx, actionRevoke, revokedByCaller(tx))
 	return r.shown(tx, o, tx.Time()), nil
 })

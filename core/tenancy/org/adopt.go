@@ -149,12 +149,15 @@ func (a *adoption) shared(in AdoptInput) (op.Page[ObjectOutcome], error) {
 	if err := a.tx.RequireLevel(actionTransfer, op.Own, op.Scope(in.ID)); err != nil {
 		return none, err
 	}
+
 	if err := a.tx.RequireLevel("list", op.Read, op.Scope(in.ScopeID)); err != nil {
 		return none, err
 	}
+
 	if in.ID != orgOf(a.tx, in.ScopeID) {
 		return none, fault.New(fault.OrgMismatch, "the scope does not belong to this organization").With("scope_id", string(in.ScopeID))
 	}
+
 	var out []ObjectOutcome
 	var last urn.ID
 	for p := range tenancy.Shown(a.tx, in.ScopeID, urn.ID(in.Cursor)) {
@@ -167,12 +170,15 @@ func (a *adoption) shared(in AdoptInput) (op.Page[ObjectOutcome], error) {
 			}
 			out = addOutcome(out, object.ID, err)
 		}
+
 		large := feature.WorkBudget.Enabled(a.tx) && a.tx.Work() > state.Budget/2 // unique constraints parse the content
 		if len(out) == in.size() || a.read >= maxRead || large {
 			return op.NewPage(out, op.Cursor(p.ObjectID)), nil
 		}
+
 		last = p.ObjectID
 	}
+
 	return op.NewPage(out, ""), nil
 }
 

@@ -191,6 +191,7 @@ func TestUniqueConflictNamesObjectsOfGuestsAndFormerMembers(t *testing.T) {
 			testkit.EqualText(t, out["items"].([]any)[0].(storedDoc)["conflict_id"], want)
 		}
 	}
+
 	named(w.Ann, 1, nil)
 	w.Call(w.Admin(), "cluster.raise_level", `{"level":12}`)
 	named(w.Ann, 1, guests)

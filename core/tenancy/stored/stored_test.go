@@ -157,6 +157,7 @@ func TestCountsFollowTheModel(t *testing.T) {
 			id := storedPick(w.random, w.objects)
 			w.change(id, w.objects[id])
 		}
+
 		w.Call(w.Admin(), "cluster.raise_level", `{"level":11}`)
 		for range 3 {
 			for range 20 {
@@ -166,15 +167,18 @@ func TestCountsFollowTheModel(t *testing.T) {
 			w.add(w.Ann, "")
 			w.System(billing.Recount.Operation, op.Nothing{})
 		}
+
 		w.compare()
 		w.Seal()
 		for range 2 {
 			w.discarded[w.NewID(w.Ann, "environment.create", `{"name":"try"}`)] = 0
 		}
+
 		for range 250 {
 			w.step()
 			w.compare()
 		}
+
 		testkit.EqualText(t, w.verify(100, w.step), "passed")
 	}
 }
@@ -265,21 +269,25 @@ func TestBytesCountUntilThePurge(t *testing.T) {
 	if _, err := w.put(id, "a", 1000); err != nil {
 		t.Fatal(err)
 	}
+
 	_, before := w.Used()
 	w.Call(w.Ann, "file.update", `{"id":%q,"path":"a","metadata":{"b":1}}`, id)
 	_, used := w.Used()
 	if before < 1007 || used-before > 200 {
 		t.Errorf("%d bytes after the upload, and %d after a change of its metadata", before, used)
 	}
+
 	full := fmt.Sprint("stored_bytes 2000 ", used)
 	body := strings.NewReader(strings.Repeat("x", 1000))
 	_, err := testkit.Try(t, w.Ann, op.Call{Op: "file.put", Body: body, BodySize: 1000}, storedDoc{"id": id, "key": "b"})
 	if !fault.Is(err, fault.QuotaExceeded) || body.Len() != 1000 {
 		t.Errorf("%v, after %d bytes were read", err, 1000-body.Len())
 	}
+
 	if _, err = testkit.Try(t, w.Ann, op.Call{Op: "file.put", Body: body, BodySize: -1}, storedDoc{"id": id, "key": "b"}); !fault.Is(err, fault.QuotaExceeded) {
 		t.Errorf("an upload of unknown size: %v", err)
 	}
+
 	w.exceeds(full, w.Ann, "upload.create", `{"object_id":%q,"key":"b","length":1000}`, id)
 	w.exceeds(full, w.Ann, "object.update", `{"id":%q,"data":{"a":%q}}`, id, strings.Repeat("x", 1000))
 	w.Call(w.Ann, "object.delete", `{"id":%q,"reason":"obsolete"}`, id)
@@ -300,6 +308,7 @@ func TestQuotaPrecedesPlanAndDefault(t *testing.T) {
 	for _, member := range []string{orgstore.BobID, carol} {
 		w.Call(w.Private, "scope.add_member", `{"id":%q,"principal_id":%q,"role":"viewer"}`, scope, member)
 	}
+
 	w.Call(w.Admin(), "plan.set", `{"name":"pro","currency":"EUR","limits":[{"metric":"stored_objects","limit":2}]}`)
 	w.Call(w.Admin(), "subscription.set", `{"id":%q,"plan":"pro"}`, w.Org)
 	w.Call(w.Admin(), "org.add_member", `{"id":%q,"usr_id":%q,"role":"member"}`, w.Org, carol)
@@ -326,10 +335,12 @@ func TestThresholdsHaveOneEventInAMonth(t *testing.T) {
 		slices.Sort(all)
 		return all
 	}
+
 	w.limit(`"stored_objects":5`)
 	for range 3 {
 		w.CreateNote(w.Bob)
 	}
+
 	testkit.EqualText(t, events(w.Ann), "[]")
 	testkit.Call(t, w.Bob, op.Call{Op: "object.create", RequestID: "fourth"}, w.input(orgstore.Note))
 	w.Call(w.Bob, "rollback.create", `{"request_id":"fourth"}`)
@@ -384,16 +395,19 @@ func TestSharesOfDeletedObjectsAreCountedUpToALimit(t *testing.T) {
 			}
 		})
 	}
+
 	rounds := size.Of(1, 60)
 	for range rounds {
 		shareAndDelete()
 	}
+
 	w.Call(w.Admin(), "plan.set", `{"name":"default","currency":"EUR","limits":[{"metric":"objects","limit":1}]}`)
 	share := storedDoc{"id": w.Org, "object_id": w.CreateNote(w.Ann)}
 	if rounds == 60 {
 		testkit.Refused(t, fault.LimitExceeded, w.Ann, "scope.project", share)
 		w.limit(`"objects":1`)
 	}
+
 	testkit.Call(t, w.Ann, op.Call{Op: "scope.project"}, share)
 	w.exceeds("objects 1 1", w.Ann, "scope.project", `{"id":%q,"object_id":%q}`, w.Org, w.CreateNote(w.Ann))
 }

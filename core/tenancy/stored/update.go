@@ -27,6 +27,7 @@ func Update(tx *op.Tx, countersOf func(*objects.Header) []string) []Change {
 	if !feature.StoredBytes.Enabled(tx) {
 		return nil
 	}
+
 	// Each pass reads the newest rows of the passes before it, and the earlier counts of the passes after it.
 	l := ledger{tx: tx}
 	for _, u := range updates {
@@ -34,23 +35,28 @@ func Update(tx *op.Tx, countersOf func(*objects.Header) []string) []Change {
 			l.environment(before, u.After.(*tenancy.Header))
 		}
 	}
+
 	for _, u := range updates {
 		if after, ok := u.After.(*objects.Header); ok && !after.IsFile() && !after.IsImport() {
 			l.object(u.Before.(*objects.Header), after, countersOf)
 		}
 	}
+
 	if feature.Oversight.Enabled(tx) {
 		addOwners(tx, updates)
 	}
+
 	if feature.MemberCounts.Enabled(tx) {
 		l.members(updates)
 	}
+
 	for _, u := range updates {
 		if after, ok := u.After.(*objects.Header); ok && after.IsFile() {
 			parent, _ := objects.Find(tx, after.ParentID)
 			l.addExtra(parent, size(after)-size(u.Before.(*objects.Header)))
 		}
 	}
+
 	return l.save()
 }
 
