@@ -62,7 +62,7 @@ func (p *project) run(t *testing.T, args ...string) string {
 
 	out, err := c.CombinedOutput()
 	if err != nil {
-		t.Fatalf("%q: %v\n%s", args, err, out)
+		t.Fatalf("%q failed: %v\n%s", args, err, out)
 	}
 	return string(out)
 }

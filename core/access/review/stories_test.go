@@ -17,7 +17,7 @@ func TestQuestionsAreChecked(t *testing.T) {
 }
 
 // readersOfEachKind gives the note several readers for each kind of access, so that a page ends at each place
-// of the search. zoe loses and regains her access, so a period lists her several times.
+// of the search. zoe loses and regains access, so a period lists zoe several times.
 const readersOfEachKind = `root cluster.configure {"trust_all_users":true}
 	root scope.create {"name":"blog"} blog=id
 	root scope.update {"id":"$blog","public":{"read":"anyone"}}
