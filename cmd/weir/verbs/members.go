@@ -40,12 +40,16 @@ func (v *verb) checkMembers(records ...*record) error {
 			if v.isUnknown(m) {
 				return v.unknownField(r, m.Name)
 			}
-			if !v.isInput(m.Name) {
+			if !v.isInput(m.Name) || v.isListOfNames(m) {
 				ignored = append(ignored, m.Name)
 			}
 		}
+
+		r.Members = slices.DeleteFunc(r.Members, v.isListOfNames)
 	}
+
 	v.noteIgnored(ignored)
+	v.warnOfMasks(records)
 	return nil
 }
 

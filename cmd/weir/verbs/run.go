@@ -79,6 +79,7 @@ func (v *verb) send(c *cobra.Command, args []string, records []*record, call *op
 	feeds := remote.Adjusting(v.target.Renewing(v.target.Patient(runner), endpoint), func(attempt *op.Call) { attempt.RequestID = call.RequestID })
 	runner = withSettings(runner, v.op)
 	call.Token = endpoint.Token
+
 	r := &resolver{verb: v, records: records, now: time.Now()}
 	if v.base != nil {
 		r.retryFlags = []string{templateKey + " " + v.base.pinned}
@@ -89,6 +90,7 @@ func (v *verb) send(c *cobra.Command, args []string, records []*record, call *op
 	if _, err := r.call(c.Context(), call); err != nil {
 		return err
 	}
+
 	v.prepareTable(c, unwrapped, endpoint, call)
 	if v.wrap != nil {
 		if runner, err = v.wrap(c, runner, r.finder); err != nil {
@@ -98,9 +100,11 @@ func (v *verb) send(c *cobra.Command, args []string, records []*record, call *op
 	if r.postponed {
 		runner = idsFirst{runner, r}
 	}
+
 	if err := v.confirm(c, args, call); err != nil {
 		return err
 	}
+
 	switch {
 	case v.op.Feed != nil:
 		err = v.tail(c, feeds, call)
@@ -119,9 +123,10 @@ func (v *verb) send(c *cobra.Command, args []string, records []*record, call *op
 		case v.stepwise():
 			err = v.steps(c, runner, call)
 		default:
-			err = v.once(ctx, c, runner, call)
+			err = v.once(ctx, c, runner, call, records)
 		}
 	}
+
 	if err != nil {
 		return &failure.CallError{
 			RequestID: call.RequestID, IdempotencyKey: call.IdempotencyKey, RetryFlags: r.retryFlags, Flags: v.flagNames(), Line: v.lines(records),
@@ -131,18 +136,21 @@ func (v *verb) send(c *cobra.Command, args []string, records []*record, call *op
 	return nil
 }
 
-func (v *verb) once(ctx context.Context, c *cobra.Command, runner op.Runner, call *op.Call) error {
+func (v *verb) once(ctx context.Context, c *cobra.Command, runner op.Runner, call *op.Call, records []*record) error {
 	reply, err := runner.Run(ctx, call)
 	if err != nil {
 		return err
 	}
+
 	Warn(c, reply)
+	v.warnOfLostChanges(records, call, reply)
 	if v.op.Kind == op.KindCommand {
 		NoteShares(c, reply)
 	}
 	if v.op.Paged {
 		warnOfPage(c, reply)
 	}
+
 	if v.printer != nil && call.Items == nil {
 		return v.printer(c, reply.Output)
 	}
@@ -158,11 +166,13 @@ func (v *verb) once(ctx context.Context, c *cobra.Command, runner op.Runner, cal
 	if err != nil {
 		return err
 	}
+
 	if v.check != nil {
 		if err := v.check(c, reply.Output); err != nil {
 			return err
 		}
 	}
+
 	if v.op.Kind != op.KindCommand || !v.target.Output.ForPeople() {
 		if v.target.Output.Selects() && hasMore(reply) {
 			c.PrintErrln("more results: use --all")
@@ -172,6 +182,7 @@ func (v *verb) once(ctx context.Context, c *cobra.Command, runner op.Runner, cal
 		}
 		return nil
 	}
+
 	// In tables, also print the revision and the idempotency key for a retry. The key is omitted if
 	// a retry would reveal a secret again.
 	text := fmt.Sprintf("revision %d", reply.Revision)

@@ -25,7 +25,7 @@ func (v *verb) stepwise() bool {
 // steps runs all steps of a command and prints their results as one. The timeout applies to each step.
 func (v *verb) steps(c *cobra.Command, runner op.Runner, call *op.Call) error {
 	runner = v.target.Patient(runner)
-	return v.once(c.Context(), c, AllSteps(c, v.op, runner), call)
+	return v.once(c.Context(), c, AllSteps(c, v.op, runner), call, nil)
 }
 
 // AllSteps returns a runner that follows the cursor of a command in steps, unless the flag --all is off.
