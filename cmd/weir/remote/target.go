@@ -68,6 +68,9 @@ type Target struct {
 	actAs, impersonation, org  string
 	branch                     string
 
+	// pipedToken is the content of tokenFile, if that is not a regular file.
+	pipedToken []byte
+
 	// schema is the result of Schema, if askedForSchema is set.
 	schema         *nodeschema.Document
 	askedForSchema bool
@@ -176,10 +179,12 @@ func (t *Target) token() (string, error) {
 	if fd, err := strconv.Atoi(strings.TrimPrefix(strings.Replace(t.tokenFile, "/proc/self/", "/dev/", 1), "/dev/fd/")); err == nil && fd > 2 {
 		syscall.CloseOnExec(fd) // child processes would inherit it
 	}
-	text, err := os.ReadFile(t.tokenFile)
+
+	text, err := t.readTokenFile()
 	if err != nil {
 		return "", &failure.UsageError{Key: "--token-file", Problem: "can't be read: " + err.Error(), Fix: "name a file that contains the token"}
 	}
+
 	token, err := textfile.Decode(text)
 	if err != nil {
 		return "", &failure.UsageError{Key: "--token-file", Problem: err.Error(), Fix: "write only the token into the file"}
@@ -188,6 +193,20 @@ func (t *Target) token() (string, error) {
 		return "", &failure.UsageError{Key: "--token-file", Problem: "contains no token", Fix: "name a file that contains the token"}
 	}
 	return token, nil
+}
+
+// readTokenFile reads a regular file for each connection, because its token can be rotated. It keeps the content of a
+// pipe, which would be empty the second time.
+func (t *Target) readTokenFile() ([]byte, error) {
+	if t.pipedToken != nil {
+		return t.pipedToken, nil
+	}
+
+	text, err := os.ReadFile(t.tokenFile)
+	if info, failed := os.Stat(t.tokenFile); failed == nil && !info.Mode().IsRegular() {
+		t.pipedToken = text
+	}
+	return text, err
 }
 
 // recall adds the credentials of the context if the selected servers belong to it, so that a

@@ -1,6 +1,8 @@
 package remote_test
 
 import (
+	"fmt"
+	"os"
 	"path/filepath"
 	"testing"
 
@@ -45,5 +47,36 @@ func TestTokensStayWithTheirServers(t *testing.T) {
 				t.Errorf("%v (-want +got):\n%s", err, diff)
 			}
 		})
+	}
+}
+
+// A command such as weir agent create connects again after its change.
+func TestTokenFromAPipeServesEachConnection(t *testing.T) {
+	t.Setenv("WEIR_SERVER", "http://node")
+	reader, writer, err := os.Pipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer reader.Close()
+
+	if _, err := writer.WriteString("t1\n"); err != nil {
+		t.Fatal(err)
+	}
+	if err := writer.Close(); err != nil {
+		t.Fatal(err)
+	}
+
+	target := remote.New(core.Sets(), func(remote.Endpoint) (op.Runner, error) { return nil, nil })
+	target.Contexts = remote.Contexts{Path: filepath.Join(t.TempDir(), "contexts.json")}
+	c := &cobra.Command{}
+	target.Register(c)
+	if err := c.PersistentFlags().Set("token-file", fmt.Sprintf("/dev/fd/%d", reader.Fd())); err != nil {
+		t.Fatal(err)
+	}
+
+	for i := range 2 {
+		if _, got, err := target.Connect(false); err != nil || got.Token != "t1" {
+			t.Errorf("connection %d has the token %q and the error %v, want t1", i+1, got.Token, err)
+		}
 	}
 }
