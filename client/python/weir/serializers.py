@@ -7,26 +7,33 @@ from __future__ import annotations
 
 import functools
 import importlib
+import importlib.util
 from typing import Any
 
 
 @functools.lru_cache(maxsize=None)
 def register_float(subclass: type) -> None:
     """Make PyYAML, ruamel.yaml and xmlrpc write the subclass like a float."""
-    for name in "yaml.representer", "ruamel.yaml.representer":
-        module = _optional(name)
+    for package in "yaml", "ruamel.yaml":
+        module = _optional(package, "representer")
         if module:
             _add_representer(module.BaseRepresenter, subclass)
 
-    xmlrpc = _optional("xmlrpc.client")
+    xmlrpc = _optional("xmlrpc", "client")
     if xmlrpc:
         xmlrpc.Marshaller.dispatch[subclass] = xmlrpc.Marshaller.dispatch[float]
 
 
-def _optional(name: str) -> Any:
+def _optional(package: str, module: str) -> Any:
+    """Return a module of a package, or None. A broken library must not fail a call that the node has committed."""
     try:
-        return importlib.import_module(name)
-    except ImportError:
+        spec = importlib.util.find_spec(package)
+        if spec is None or spec.submodule_search_locations is None:
+            return None  # a script of the same name must not run
+
+        importlib.import_module(package)  # first, like the program does; the other order can deadlock with its threads
+        return importlib.import_module(f"{package}.{module}")
+    except Exception:
         return None
 
 

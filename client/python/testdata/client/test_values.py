@@ -91,6 +91,16 @@ print(yaml.safe_dump(data), weir.values.encode(data))"""
     assert output.split() == [b"-", b"19.9", b"[19.90]"]
 
 
+@pytest.mark.parametrize("file, code", [("yaml.py", "print('ran')"), ("yaml/__init__.py", "raise RuntimeError")])
+def test_another_module_named_yaml_does_not_affect_a_read(tmp_path, file, code):
+    (tmp_path / file).parent.mkdir(exist_ok=True)
+    (tmp_path / file).write_text(code)
+
+    program = "import weir.values; print(weir.values.decode(b'19.90', False))"
+    environment = {**os.environ, "PYTHONPATH": os.pathsep.join([str(tmp_path), *sys.path])}
+    assert subprocess.check_output([sys.executable, "-c", program], env=environment).split() == [b"19.9"]
+
+
 @pytest.mark.parametrize("decimals", [False, True])
 def test_any_number_keeps_its_text(decimals):
     generator = random.Random(1)
