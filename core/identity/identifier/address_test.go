@@ -86,9 +86,8 @@ func TestListOfIdentifiersRejectsAForeignCursor(t *testing.T) {
 	s := newIdentifierStage(t)
 
 	in := identifier.ListInput{ID: ann, Paging: op.Paging{Cursor: "x"}}
-	if page, err := identifier.List.Call(t.Context(), s.As(ann), in); err == nil {
-		t.Errorf("a list with the cursor x: got %+v, want an error", page)
-	}
+	_, err := identifier.List.Call(t.Context(), s.As(ann), in)
+	testkit.ExpectCode(t, "a list with the cursor x", err, fault.InvalidCursor)
 }
 
 func TestUserWithoutIdentifiersHasNoHistoryOfThem(t *testing.T) {

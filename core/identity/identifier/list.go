@@ -38,14 +38,16 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Identifier]]{
 	if _, ok := identity.Find(v, in.ID); !ok {
 		return op.Page[Identifier]{}, op.NotFound()
 	}
+
 	r := state.Range{Prefix: state.Key(key.IdentifierPrincipal, string(in.ID))}
 	if in.Cursor != "" {
 		var after op.Digest
 		if err := after.UnmarshalText([]byte(in.Cursor)); err != nil {
-			return op.Page[Identifier]{}, err
+			return op.Page[Identifier]{}, op.ForeignCursor()
 		}
 		r.After = state.Key(key.IdentifierPrincipal, string(in.ID), string(after[:]))
 	}
+
 	show := func(b *binding) (Identifier, bool) { return b.shown(), !b.Released }
 	cursor := func(b *binding) op.Cursor { return op.Cursor(hex.EncodeToString(b.Login[:])) }
 	page := op.PageBy(byPrincipal.Scan(v, r), in.Paging, show, cursor)
