@@ -41,6 +41,7 @@ const (
 func services(tb testing.TB) op.Services {
 	tb.Helper()
 	passwords, all := password.New(password.Cost{Memory: 8, Passes: 1, Lanes: 1}, password.Policy{}), op.Services{}
+
 	op.Provide(all, auth.Registration{Mode: auth.RegistrationOpen, Shown: true})
 	op.Provide(all, session.Grace{Keys: Keyring{}})
 	op.Provide[auth.Passwords](all, passwords)

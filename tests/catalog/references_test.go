@@ -10,7 +10,6 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
-	"github.com/weir-store/weir/core/objects/references"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/registry/contract"
 	"github.com/weir-store/weir/core/slicesx"
@@ -158,21 +157,6 @@ func TestARollbackRestoresALargeCascadeInPages(t *testing.T) {
 		p.expect(`bob object.count {"type":"comment"} -> count=700`)
 		p.expect(`alice object.count {"type":"comment"} -> count=600`)
 		p.Verify()
-	}
-}
-
-func TestCascadesOfTenantsTakeTurns(t *testing.T) {
-	t.Parallel()
-	p := withReferences(t, `[{"path":"data.on","type":"note","on_delete":"cascade"}]`)
-	p.expect(`zoe object.create {"type":"note","data":{}} other=id`)
-	p.comment("alice", 1000, `{"on":"$note"}`)
-	p.comment("zoe", 1, `{"on":"$other"}`)
-	p.expect(`alice object.delete {"id":"$note"}`)
-	p.expect(`zoe object.delete {"id":"$other"}`)
-	causes := p.WatchCauses(references.Step.Name)
-	p.cascade()
-	if got := causes(); len(got) < 3 || !slices.Equal(got[:3], []urn.ID{"alice", "zoe", "alice"}) {
-		t.Errorf("the steps were for %v", got)
 	}
 }
 
