@@ -148,7 +148,7 @@ func Example_files() {
 	if err != nil {
 		panic(err)
 	}
-	defer download.Close()
+	defer func() { _ = download.Close() }()
 
 	text, err := io.ReadAll(download) // fails unless the bytes match their digest
 	if err != nil {

@@ -130,7 +130,8 @@ func (l lists) page(ctx context.Context, call *op.Call, operation string, in any
 		return page, err
 	}
 
-	return page, json.Unmarshal(reply.Output, &page)
+	err = json.Unmarshal(reply.Output, &page)
+	return page, err
 }
 
 func targetOf(in inspect.Input) op.Target {

@@ -117,7 +117,8 @@ func TestInspectionsFindMissingBackupsAndSeparatePlaces(t *testing.T) {
 		{"n2.a", backups.Inspection{}, []string{backups.PlaceNotShared}},
 		{"n1.a", backups.Inspection{}, nil},
 		{
-			"n1.a", backups.Inspection{Fork: &backups.Fork{Incarnation: 2, Count: 1, Backups: []string{"b9"}}},
+			"n1.a",
+			backups.Inspection{Fork: &backups.Fork{Incarnation: 2, Count: 1, Backups: []string{"b9"}}},
 			[]string{backups.Forked},
 		},
 	} {

@@ -116,9 +116,14 @@ func TestGrantorOfProviderRoles(t *testing.T) {
 		role    string
 		want    bool
 	}{
-		{"root", "auditor", true}, {"reader", "support", true},
-		{"reader", "auditor", false}, {"suspended", "support", false}, {"temporary", "support", false},
-		{"root", "unknown", false}, {"root", "former", false}, {"root", role.User, false},
+		{"root", "auditor", true},
+		{"reader", "support", true},
+		{"reader", "auditor", false},
+		{"suspended", "support", false},
+		{"temporary", "support", false},
+		{"root", "unknown", false},
+		{"root", "former", false},
+		{"root", role.User, false},
 	} {
 		script.View(func(v *op.View) {
 			p, _ := identity.Find(v, c.grantor)

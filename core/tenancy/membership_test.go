@@ -28,7 +28,7 @@ func TestOneCommandPassesOnAtMost200Scopes(t *testing.T) {
 	}
 
 	in := identity.ArchiveInput{ID: "alice", TransferTo: "bob"}
-	testkit.Fails(t, fault.LimitExceeded, root, identity.Archive.Call, in)
+	_ = testkit.Fails(t, fault.LimitExceeded, root, identity.Archive.Call, in)
 
 	testkit.Do(t, alice, tenancy.Archive.Call, tenancy.ScopeInput{ID: last.ID})
 	testkit.Do(t, root, identity.Archive.Call, in)
@@ -71,6 +71,6 @@ func TestMembershipsOfAPrincipalTakeNoCursorOfAnother(t *testing.T) {
 
 	for _, cursor := range []urn.ID{foreign, tr.scope.WithPrefix(urn.PrefixMembership)} {
 		in := tenancy.OfPrincipalInput{ID: "bob", Paging: op.Paging{Cursor: string(cursor)}}
-		testkit.Fails(t, fault.InvalidCursor, tr.As("bob"), tenancy.OfPrincipal.Call, in)
+		_ = testkit.Fails(t, fault.InvalidCursor, tr.As("bob"), tenancy.OfPrincipal.Call, in)
 	}
 }

@@ -60,7 +60,7 @@ func TestListSortsAtMost10000Scopes(t *testing.T) {
 		}
 	})
 
-	testkit.Fails(t, fault.LimitExceeded, root, tenancy.List.Call, tenancy.ListInput{Order: "name"})
+	_ = testkit.Fails(t, fault.LimitExceeded, root, tenancy.List.Call, tenancy.ListInput{Order: "name"})
 	testkit.Do(t, root, tenancy.List.Call, tenancy.ListInput{})
 }
 

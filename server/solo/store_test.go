@@ -34,7 +34,7 @@ func TestGatewayChecksCallers(t *testing.T) {
 	get := objects.GetInput{ID: testkit.Do(t, ann, objects.Create.Call, note).ID}
 
 	testkit.Do(t, ann, objects.Get.Call, get)
-	testkit.Fails(t, fault.NotFound, s.As(s.Token("bob")), objects.Get.Call, get)
+	_ = testkit.Fails(t, fault.NotFound, s.As(s.Token("bob")), objects.Get.Call, get)
 }
 
 func TestAnotherStoreReadsSealedContentFromTheLog(t *testing.T) {

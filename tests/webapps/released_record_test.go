@@ -16,7 +16,7 @@ import (
 var release = flag.String("release", "", "commit whose examples are written to testdata/released/COMMIT")
 
 var (
-	codeBlock  = regexp.MustCompile("(?ms)^```(python|ts|sh)\n(.*?)^```")
+	codeBlock  = regexp.MustCompile("(?ms)^```(python|ts|sh)\n(.*?\n)```")
 	usesClient = regexp.MustCompile(`(?m)^(import (.*, )?|from )weir\b|"weir\.django"| from "weir"`)
 	extensions = map[string]string{"python": ".py", "ts": ".mts", "sh": ".sh"}
 )

@@ -15,9 +15,8 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/tests/size"
-	builder "github.com/weir-store/weir/worker/unique"
-
 	"github.com/weir-store/weir/tests/testkit"
+	builder "github.com/weir-store/weir/worker/unique"
 )
 
 var importID = regexp.MustCompile(`import-[0-9a-f]{32}`)

@@ -57,7 +57,7 @@ func TestTokenFromAPipeServesEachConnection(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer reader.Close()
+	t.Cleanup(func() { _ = reader.Close() })
 
 	if _, err := writer.WriteString("t1\n"); err != nil {
 		t.Fatal(err)

@@ -49,7 +49,7 @@ func TestListOfObjectsTakesOnlyItsOwnCursors(t *testing.T) {
 
 	for _, cursor := range []string{"nonsense", "a b c"} {
 		in := org.ObjectsInput{ID: id, Paging: op.Paging{Cursor: cursor}}
-		testkit.Fails(t, fault.InvalidCursor, s.As(ann), org.Objects.Call, in)
+		_ = testkit.Fails(t, fault.InvalidCursor, s.As(ann), org.Objects.Call, in)
 	}
 }
 

@@ -35,7 +35,7 @@ func TestListOfSettingsTakesOnlyItsOwnCursors(t *testing.T) {
 	s := withSettings(t)
 
 	in := setting.ListInput{ID: s.scope, Paging: op.Paging{Cursor: "no key"}}
-	testkit.Fails(t, fault.InvalidCursor, s.As("alice"), setting.List.Call, in)
+	_ = testkit.Fails(t, fault.InvalidCursor, s.As("alice"), setting.List.Call, in)
 }
 
 func TestVerifyFindsDamagedSettings(t *testing.T) {

@@ -45,5 +45,5 @@ func TestListOfLinksTakesOnlyItsOwnCursors(t *testing.T) {
 	admin := stage.New(t).Principal("root", op.Administer)
 
 	in := share.ListInput{ObjectType: "doc", ObjectID: doc, Paging: op.Paging{Cursor: string(owner)}}
-	testkit.Fails(t, fault.InvalidCursor, admin, share.List.Call, in)
+	_ = testkit.Fails(t, fault.InvalidCursor, admin, share.List.Call, in)
 }

@@ -53,7 +53,9 @@ func list(out io.Writer, patterns []string) error {
 
 	for _, path := range paths {
 		if names := graphs[path].sizedTests(); len(names) > 0 {
-			fmt.Fprintf(out, "%s ^(%s)$\n", path, strings.Join(names, "|"))
+			if _, err := fmt.Fprintf(out, "%s ^(%s)$\n", path, strings.Join(names, "|")); err != nil {
+				return err
+			}
 		}
 	}
 
