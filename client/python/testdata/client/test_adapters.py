@@ -247,7 +247,7 @@ def test_member_with_the_name_of_a_method_of_pydantic():
 
 
 def test_examples_of_the_guide(node, project, alice, note, monkeypatch):
-    docs = pathlib.Path(__file__).parents[5] / "docs"
+    docs = pathlib.Path(__file__).parents[4] / "docs"
     page = "".join((docs / part / "clients/applications.md").read_text() for part in ("tasks", "reference"))
     monkeypatch.setenv("WEIR_SERVER", node.url)
     monkeypatch.chdir(node.data)  # it has host.key
