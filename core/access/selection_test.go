@@ -15,6 +15,7 @@ import (
 	"github.com/weir-store/weir/storage/memdb"
 	"github.com/weir-store/weir/storage/rowcache"
 	"github.com/weir-store/weir/tests/testkit"
+	"github.com/weir-store/weir/tests/testkit/story"
 )
 
 // view returns the newest state.
@@ -82,6 +83,28 @@ func TestRowsReadForOneScope(t *testing.T) {
 	if some, more := rows(40), rows(80); more != some {
 		t.Errorf("selections read %d rows in 40 scopes, and %d in 80", some, more)
 	}
+}
+
+// The search for memberships below a scope reads a few scopes first. The one that it finds there is not enough.
+func TestListOfScopeUsesTheMembershipThatNoRuleCloses(t *testing.T) {
+	t.Parallel()
+	s := story.New(t, testkit.New(t))
+
+	s.Play(`zoe scope.create {"name":"upper"} upper=id
+		zoe object.create {"type":"note","data":{},"scope_id":"$upper"} note=id
+		zoe scope.create {"name":"first","parent_id":"$upper"} first=id
+		zoe scope.add_member {"id":"$first","principal_id":"$pat","role":"viewer"}
+		root rule.create {"name":"r","rule_type":"access","effect":"deny"} rule=id
+		root rule.bind {"id":"$rule","target_type":"scope","target_id":"$first"}
+		pat object.get {"id":"$note"} -> not-found`)
+	for range 20 {
+		s.Play(`zoe scope.create {"name":"other","parent_id":"$upper"} last=id`)
+	}
+
+	s.Play(`zoe scope.add_member {"id":"$last","principal_id":"$pat","role":"viewer"}
+		pat object.get {"id":"$note"}
+		pat object.list {"scope_id":"$upper"} -> items.*.id=$note
+		pat object.count {"scope_id":"$upper","filter":"version = 1"} -> count=1`)
 }
 
 // BenchmarkSelect measures the fixed costs of a query of a principal in 1,000 scopes. A principal with a membership that expires gets the
