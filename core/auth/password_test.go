@@ -2,6 +2,7 @@ package auth_test
 
 import (
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -228,4 +229,34 @@ func TestUpdateFailsAtTheLimitOfAddresses(t *testing.T) {
 		_, err := op.Execute(auth.UpdateUser.Operation, tx, in)
 		testkit.ExpectCode(t, "one more", err, fault.LimitExceeded)
 	})
+}
+
+// interruptedLook is an op.Env in which a read of the state fails after the caller was found to be permitted.
+type interruptedLook struct {
+	op.Env
+	script *testkit.Script
+	caller op.Caller
+}
+
+var errRead = errors.New("failed to read a row")
+
+func (e interruptedLook) Look(fn func(v *op.View)) error {
+	e.script.View(func(v *op.View) {
+		v.Caller = e.caller
+		fn(v)
+	})
+
+	return errRead
+}
+
+// Without the address of the caller, the right password would count as a wrong one.
+func TestChangeOfPasswordStopsAtAFailedRead(t *testing.T) {
+	t.Parallel()
+	s, script := testkit.NewScripted(t)
+	ann := op.Caller{ID: urn.ID(signin.SignUp(s, signin.Email).ID), Kind: identity.KindUser}
+
+	_, _, err := op.Prepare(auth.Change.Operation, interruptedLook{script: script, caller: ann}, passwordChange)
+	if !errors.Is(err, errRead) {
+		t.Errorf("prepare a change of the password: got %v, want %v", err, errRead)
+	}
 }

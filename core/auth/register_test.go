@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/invitation"
 	"github.com/weir-store/weir/core/tenancy/org"
+	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/server/gateway"
 	"github.com/weir-store/weir/tests/fixture/guard"
 	"github.com/weir-store/weir/tests/fixture/signin"
@@ -178,4 +179,24 @@ func TestVerificationJoinsNoFrozenOrganization(t *testing.T) {
 	s.Call(s.As(""), "auth.verify", auth.VerifyInput{Token: token})
 
 	testkit.EqualText(t, s.Call(signin.SignIn(s, signin.Email, signin.Password), "auth.me", `{}`)["tenants"], []any{})
+}
+
+func TestVerificationFailsIfTheInvitationCannotGrantItsTuples(t *testing.T) {
+	t.Parallel()
+	s := testkit.New(t)
+	owner := s.User(testkit.OrgOwner)
+	s.User("dan")
+	note := s.Call(owner, "object.create", `{"type":"note","data":{}}`)["id"]
+	sent := s.Call(owner, "invitation.create", params{
+		"id": signin.CreateOrg(t, owner), "identifier": signin.Email, "role": "member", "expires_at": guard.In(s, time.Hour),
+		"pre_tuples": []params{{"relation": "viewer", "object_type": "obj", "object_id": note}},
+	})
+
+	in := registration
+	in.Invitation = urn.ID(sent["id"].(string))
+	in.Invited = sent["token"].(string)
+	verify := auth.VerifyInput{Token: testkit.Do(t, s.As(""), auth.Register.Call, in).Token}
+	s.Call(owner, "object.transfer", `{"id":%q,"owner_id":"dan"}`, note)
+
+	guard.Refused(t, fault.PermissionDenied, "can no longer grant", s.As(""), "auth.verify", verify)
 }
