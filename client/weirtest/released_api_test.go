@@ -76,15 +76,19 @@ func TestNoNameDisappears(t *testing.T) {
 // has written them.
 func load(t *testing.T) (all []*types.Package) {
 	t.Helper()
-	out, err := exec.CommandContext(t.Context(), "go", "list", "-export", "-deps", "-f", "{{.ImportPath}}={{.Export}}", module+"client/...", module+"core/...").Output()
+	const format = "{{if .GoFiles}}{{.ImportPath}}={{.Export}}{{end}}" // a folder with only tests has no types
+	arguments := []string{"list", "-export", "-deps", "-f", format, module + "client/...", module + "core/..."}
+	out, err := exec.CommandContext(t.Context(), "go", arguments...).Output()
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	files := map[string]string{}
 	for line := range strings.Lines(string(out)) {
 		path, file, _ := strings.Cut(strings.TrimSpace(line), "=")
 		files[path] = file
 	}
+
 	reader := importer.ForCompiler(token.NewFileSet(), "gc", func(path string) (io.ReadCloser, error) { return os.Open(files[path]) })
 	for _, path := range slices.Sorted(maps.Keys(files)) {
 		if inside, ok := strings.CutPrefix(path, module); ok && (strings.HasPrefix(inside, "core") || strings.HasPrefix(inside, "client")) {
