@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules/quota"
 	"github.com/weir-store/weir/core/urn"
@@ -108,4 +109,25 @@ func TestRollbackToAnEqualStateWritesNothing(t *testing.T) {
 	s.Call(s.Admin(), "principal.resume", `{"id":%q}`, annID)
 
 	guard.Unchanged(t, s.Admin(), back)
+}
+
+func TestRollbackRestoresNoTeamInAFullOrganization(t *testing.T) {
+	t.Parallel()
+	s, script := testkit.NewScripted(t)
+	ann := s.User(annID)
+	org := signin.CreateOrg(t, ann)
+	team := s.Call(ann, "principal.create", `{"kind":"team","org_id":%q}`, org)["id"]
+	back := guard.Back(op.EntityPrincipal, team, s.Published())
+	s.Call(ann, "principal.archive", `{"id":%q}`, team)
+
+	for range 10 {
+		script.Change(func(tx *op.Tx) {
+			for range 100 {
+				_, f := identity.Add(tx, identity.Principal{Kind: "team", OrgID: org})
+				testkit.ExpectCode(t, "add a team", f.ErrorOrNil(), "")
+			}
+		})
+	}
+
+	guard.Refused(t, fault.LimitExceeded, "teams and service accounts", ann, "rollback.create", back)
 }

@@ -237,3 +237,15 @@ func TestOnlyItsUserAndKeyManagersSeeAnAgent(t *testing.T) {
 	s.Call(manager, "agent.revoke", `{"id":%q}`, id)
 	s.Refused(fault.APIKeyInvalid, bot, "object.list", `{}`)
 }
+
+func TestEmptyScopesDoNotBecomeTheDefault(t *testing.T) {
+	t.Parallel()
+	s, script := testkit.NewScripted(t)
+	s.User(ann)
+
+	script.Change(func(tx *op.Tx) {
+		tx.Caller = op.Caller{ID: ann}
+		_, err := agent.Add(tx, agent.CreateInput{Name: "helper", Scopes: []keyscope.Scope{}}, "")
+		testkit.ExpectCode(t, "add an agent with empty scopes", err, fault.ValidationFailed)
+	})
+}

@@ -135,3 +135,28 @@ func TestPluginActsOnlyWhileItIsActive(t *testing.T) {
 	s.Call(s.Admin(), "org.suspend", `{"id":%q}`, org)
 	check("in a suspended organization", own, fault.APIKeyInvalid)
 }
+
+func TestKeyOfAJobCannotBeAccepted(t *testing.T) {
+	t.Parallel()
+	s, script := testkit.NewScripted(t)
+	user := s.User(ann)
+	in := apikey.AcceptInput{ID: lease(script).KeyID}
+
+	s.Call(user, "key.get", in)
+	s.Refused(fault.NotFound, user, "key.accept", in)
+}
+
+func TestOngoingTransferNeedsAKnownPrincipal(t *testing.T) {
+	t.Parallel()
+	s, script := testkit.NewScripted(t)
+	user := signin.SignUp(s, signin.Email)
+	token, f := urn.ParseToken(signin.Login(t, s).AccessToken)
+	testkit.ExpectCode(t, "parse the token", f.ErrorOrNil(), "")
+
+	script.View(func(v *op.View) {
+		for id, want := range map[urn.ID]fault.Code{urn.ID(user.ID): "", "unknown": fault.APIKeyInvalid} {
+			_, f := apikey.Authenticate(v, apikey.Claim{Principal: id, Credential: token.KeyID, Ongoing: true}, v.Time)
+			testkit.ExpectCode(t, "a transfer of "+string(id), f.ErrorOrNil(), want)
+		}
+	})
+}

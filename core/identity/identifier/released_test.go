@@ -1,12 +1,15 @@
 package identifier_test
 
 import (
+	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/weir-store/weir/core/compliance"
 	"github.com/weir-store/weir/core/identity/identifier"
+	"github.com/weir-store/weir/server/gateway"
 	"github.com/weir-store/weir/tests/testkit"
 )
 
@@ -46,5 +49,28 @@ func TestAccountsWithOneAddress(t *testing.T) {
 	r := out.Items[0]
 	if r.Outcome != compliance.Passed || len(r.Warnings) != 1 || !strings.Contains(r.Warnings[0], "the same identifier") {
 		t.Errorf("found %+v, want one pair", r)
+	}
+}
+
+// withoutLoginKey is the keyring of a node that cannot derive the digests of identifiers.
+type withoutLoginKey struct{ testkit.Keyring }
+
+func (k withoutLoginKey) Derive(label string) ([]byte, error) {
+	if strings.Contains(label, "identifier-login") {
+		return nil, errors.New("no key for logins")
+	}
+
+	return k.Keyring.Derive(label)
+}
+
+func TestCheckOfSpellingsFailsWithoutItsKey(t *testing.T) {
+	t.Parallel()
+	s := testkit.New(t)
+	s.Register("ann@example.com")
+	s.Configure(func(c *gateway.Config) { c.Keys = withoutLoginKey{} })
+
+	got := testkit.Checks(t, s.Admin(), "identifier_spelling")[0]
+	if got.Outcome == compliance.Passed || !strings.Contains(fmt.Sprint(got), "no key for logins") {
+		t.Errorf("the check without a key: got %+v, want a failure that names the cause", got)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
+	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/identity/impersonation"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
@@ -180,5 +181,42 @@ func TestUseOfAnEndedImpersonationIsRecorded(t *testing.T) {
 	in := audit.EntriesInput{Filter: audit.Filter{Action: op.ImpersonationDenied, TargetID: u.id}}
 	if got := testkit.Do(t, d.Admin(), audit.Entries.Call, in).Items; len(got) != 1 {
 		t.Errorf("the denials of %s are %+v, want one", u.id, got)
+	}
+}
+
+// A log must replay with the results of the release that wrote it.
+func TestOutrankedImpersonatorWritesAtEarlierLevels(t *testing.T) {
+	t.Parallel()
+	s := testkit.At(t, 12)
+	d := &desk{Solo: s, t: t, support: s.Token("tom")}
+	d.User("alice")
+	d.Call(d.Admin(), "principal.permit", identity.PermitInput{ID: "tom", Permission: op.Impersonate})
+	d.Call(d.Admin(), "principal.permit", identity.PermitInput{ID: "tom", Permission: op.ImpersonateWrite})
+	u := d.start(impersonation.ModeWrite)
+
+	guard.Meanwhile(s, func() { d.Call(d.Admin(), "principal.permit", `{"id":"alice","permission":"user.read"}`) })
+	u = under{d.Gateway, d.support, u.id} // Meanwhile has replaced the gateway
+	d.Call(u, "object.create", `{"type":"note","data":{}}`)
+	d.Refused(fault.ImpersonationEnded, u, "object.list", `{}`)
+}
+
+// The claim of an ongoing transfer is not compared with the principal of its session.
+func TestOngoingTransferUsesNoImpersonationOfAnotherActor(t *testing.T) {
+	t.Parallel()
+	d := newDesk(t)
+	actor := signin.SignUp(d.Solo, signin.Email)
+	d.Call(d.Admin(), "principal.permit", `{"id":%q,"permission":"cluster.admin"}`, actor.ID)
+	d.support = signin.Login(t, d.Solo).AccessToken
+	u := d.start(impersonation.ModeRead)
+	token, f := urn.ParseToken(d.support)
+	testkit.ExpectCode(t, "parse the token", f.ErrorOrNil(), "")
+
+	for id, want := range map[urn.ID]fault.Code{urn.ID(actor.ID): "", "sue": fault.ImpersonationEnded} {
+		claim := apikey.Claim{Principal: id, Credential: token.KeyID, Ongoing: true}
+		err := d.Confirmed(t.Context(), func(v *op.View) error {
+			_, f := impersonation.Authenticate(v, impersonation.Claim{Claim: claim, Impersonation: u.id}, v.Time)
+			return f.ErrorOrNil()
+		})
+		testkit.ExpectCode(t, "a transfer of "+string(id), err, want)
 	}
 }

@@ -120,3 +120,15 @@ func TestOnlyACopyEnablesMail(t *testing.T) {
 	s.Call(s.Admin(), "mail.enable", `{}`)
 	testkit.EqualText(t, s.Inherited(), []string{})
 }
+
+func TestWebhookDeliveryIsNotRetriedAsMail(t *testing.T) {
+	t.Parallel()
+	s, script := testkit.NewScripted(t)
+
+	var in mail.IDInput
+	script.Change(func(tx *op.Tx) {
+		in.ID = outbox.Add(tx, outbox.Row{Kind: outbox.Webhook, Destination: "hook", OwnerID: "root"}).ID
+	})
+
+	s.Refused(fault.NotFound, s.Admin(), "mail.retry", in)
+}

@@ -135,3 +135,23 @@ func TestListOmitsRemovedRelationshipsAndOtherLabels(t *testing.T) {
 		}
 	}
 }
+
+// Earlier releases stored labels as they were entered.
+func TestListSelectsALabelInAllItsSpellings(t *testing.T) {
+	t.Parallel()
+	s := testkit.New(t)
+	s.User("alice")
+
+	for child, label := range map[urn.ID]string{"bob": " friend", "carl": "friend", "sam": "rival"} {
+		s.User(child)
+		in := relation.AddInput{ParentID: "alice", ChildID: child, Label: label}
+		testkit.ExpectCode(t, "add "+label, guard.Apply(t, s, s.Root, "relationship.add", in), "")
+	}
+
+	var labels []string
+	page := testkit.Do(t, s.Admin(), relation.List.Call, relation.ListInput{ID: "alice", Label: "friend"})
+	for _, r := range page.Items {
+		labels = append(labels, r.Label)
+	}
+	testkit.EqualText(t, labels, []string{" friend", "friend"})
+}

@@ -34,3 +34,22 @@ func TestPointersAreRemovedWithinTheBudget(t *testing.T) {
 		s.Play(`una secret.findings {"id":"$db","status":"dismissed"} -> items.#=1 items.0.pointer=` + step.pointer)
 	}
 }
+
+func TestPointerOfANewFindingIsRemovedInALaterEntry(t *testing.T) {
+	t.Parallel()
+	solo, script := testkit.NewScripted(t)
+	s := functions.Open(t, solo)
+	s.Play(`una object.create {"type":"note","data":{}} note=id
+		una secret.create {"name":"db","value":"correct-horse-battery"} db=id`)
+	note := urn.ID(s.Names["note"])
+	found := leak.Found{SecretID: urn.ID(s.Names["db"]), Version: 1, ObjectID: note, Pointer: "/data/ann"}
+
+	script.Change(func(tx *op.Tx) {
+		_, err := op.Execute(leak.Report.Operation, tx, leak.ReportInput{Found: []leak.Found{found}})
+		testkit.ExpectCode(t, "report the finding", err, "")
+
+		if leak.RemovePointers(tx, note, new(objects.Budget(100))) {
+			t.Error("RemovePointers in the entry that stored the finding reports true, want false")
+		}
+	})
+}

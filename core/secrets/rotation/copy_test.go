@@ -34,3 +34,17 @@ func TestCopyRotatesOnlyAfterTheRotationIsSetAgain(t *testing.T) {
 	isOff()
 	w.verify()
 }
+
+// A copy ends the jobs of its original in batches, so a rotation behind many other jobs is still running at first.
+func TestCopyStoresNoCandidateForARotationOfItsOriginal(t *testing.T) {
+	w := newRotationWorld(t, &pair)
+	for range 300 {
+		w.Call(w.alice, "job.enqueue", `{"queue":"other","name":"report"}`)
+	}
+	testkit.Do(w.t, w.alice, rotation.Start.Call, w.secret)
+	w.Restore(true)
+
+	in := rotation.CandidateInput{Input: w.secret}
+	err := testkit.Fails(w.t, fault.PreconditionFailed, w.alice, rotation.Candidate.Call, in)
+	testkit.Contains(t, fmt.Sprint(err), "this cluster is a copy")
+}
