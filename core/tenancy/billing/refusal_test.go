@@ -94,3 +94,13 @@ func TestProratedMonthHasAtMost500Prices(t *testing.T) {
 
 	w.refused(fault.LimitExceeded, w.host, "subscription.set", `{"id":$org,"plan":"even"}`)
 }
+
+func TestFutureMonthHasNoInvoiceAtLevel11(t *testing.T) {
+	t.Parallel()
+	w := billingWorldOver(t, testkit.At(t, 11))
+	w.plan("pro", `"prices":[{"amount":100}]`)
+	w.subscribe("pro")
+
+	w.must(w.host, "invoice.get", `{"id":$org,"month":"2026-01"}`)
+	w.refused(fault.NotFound, w.host, "invoice.get", `{"id":$org,"month":"2026-02"}`)
+}

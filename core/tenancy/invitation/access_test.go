@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/invitation"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/tests/fixture/guard"
 	"github.com/weir-store/weir/tests/fixture/tenants"
 	"github.com/weir-store/weir/tests/testkit"
 )
@@ -66,4 +67,25 @@ func TestHandlerInvitesOnlyToTheSendersOrganization(t *testing.T) {
 	s.Play(`una scope.create {"name":"team"} team=id`)
 	in.ID = urn.ID(s.Names["team"])
 	testkit.ExpectCode(t, "an invitation to a scope", s.Execute("una", invitation.Create.Operation, in), fault.NotFound)
+}
+
+func TestInvitationsReportOutages(t *testing.T) {
+	t.Parallel()
+	y := newInvitationFixture(t)
+	in := y.filled(invitation.CreateInput{})
+	guard.ReportsOutages(t, y.Solo, y.tokens[ann], "invitation.create", in)
+
+	answer := invitation.AcceptInput{ID: y.invite(ann, in).ID, Text: &in.Identifier}
+	guard.ReportsOutages(t, y.Solo, y.tokens[dan], "invitation.accept", answer)
+}
+
+// A pending invitation has no user yet, which must not match a caller without an ID.
+func TestHandlerShowsNoInvitationToAnAnonymousCaller(t *testing.T) {
+	t.Parallel()
+	s, _ := mailed(t)
+
+	tenants.Inspect(t, s, "anonymous", func(v *op.View) {
+		_, err := invitation.Get.Answer(v, invitation.Input{ID: urn.ID(s.Names["invitation"])})
+		testkit.ExpectCode(t, "an anonymous caller reads the invitation", err, fault.NotFound)
+	})
 }

@@ -84,3 +84,12 @@ func TestMailToASuppressedAddressIsSentOnlyAfterARetry(t *testing.T) {
 	retried.Retried = true
 	expectSent(t, s, &retried, true)
 }
+
+func TestMailForAnUnknownInvitationIsDropped(t *testing.T) {
+	t.Parallel()
+	s, message := mailed(t)
+
+	unknown := *message
+	unknown.Reference = mail.Invitation + " inv_01890a5d0c1e7000a0000000000000ff"
+	expectSent(t, s, &unknown, false)
+}

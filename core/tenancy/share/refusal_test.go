@@ -47,3 +47,15 @@ func TestListOfLinksTakesOnlyItsOwnCursors(t *testing.T) {
 	in := share.ListInput{ObjectType: "doc", ObjectID: doc, Paging: op.Paging{Cursor: string(owner)}}
 	_ = testkit.Fails(t, fault.InvalidCursor, admin, share.List.Call, in)
 }
+
+func TestMalformedIDNamesNoLink(t *testing.T) {
+	t.Parallel()
+	s := tenants.Open(t, testkit.New(t))
+	links, _ := s.Solo.Catalog.Entity(share.EntityShare)
+
+	tenants.Inspect(t, s, "una", func(v *op.View) {
+		if got, ok := links.Load(v, "nonsense"); ok {
+			t.Errorf("load the link nonsense: got %+v, want none", got)
+		}
+	})
+}

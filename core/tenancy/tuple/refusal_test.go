@@ -3,6 +3,7 @@ package tuple_test
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/weir-store/weir/core/fault"
@@ -79,4 +80,16 @@ func TestUnchangedTupleIsNotReverted(t *testing.T) {
 		`"object_type":"org","object_id":"$org"} tuple=id`)
 
 	s.ExpectNothingToRevert("una", tuple.Entity, urn.ID(s.Names["tuple"]), s.Solo.Engine.Published())
+}
+
+func TestObjectOfTheApplicationCanHaveTheUUIDOfAnImport(t *testing.T) {
+	t.Parallel()
+	s := tenants.OpenScripted(t)
+	imported := s.Script.NewImporter(urn.ID(s.Names["org"]), urn.ID(s.Names["una"])).Receive("", "note", 1, `{}`)
+	s.Names["digits"] = strings.TrimPrefix(string(imported), "obj_")
+
+	const create = `host tuple.create {"subject_type":"usr","subject_id":"$otto","relation":"viewer",` +
+		`"object_id":"$digits",`
+	s.Play(create + `"object_type":"obj"} -> not-found`)
+	s.Play(create + `"object_type":"doc"}`)
 }
