@@ -14,14 +14,19 @@ import (
 	"golang.org/x/tools/go/packages"
 )
 
-// A condition is the condition of an if or of a case, or one of its alternatives if it has the form a || b.
+// A condition is the condition of an if or of a case, or one of its alternatives if it has the form a || b. It can
+// also be a requirement.
 type condition struct {
 	id         string // FILE:LINE:COLUMN, from the root of the module
 	file       string
 	start, end int // byte offsets
-	text       string
+	// name has the declaration and the text of the condition, and from the second equal one a number. Unlike the ID,
+	// it stays when lines move.
+	name string
 	// refuses reports whether the branch returns a refusal. Other branches leave early or clear a field.
 	refuses bool
+	// isRequirement reports whether it is a part of a && b in a result or an assignment. It refuses by being false.
+	isRequirement bool
 }
 
 // findConditions returns the conditions in a layer and its subfolders, without their tests.
@@ -49,8 +54,11 @@ func findConditions(layer string) ([]condition, error) {
 				return nil, err
 			}
 
-			f := finder{pkg: pkg, file: filepath.ToSlash(file)}
-			ast.Inspect(syntax, f.visit)
+			f := finder{pkg: pkg, file: filepath.ToSlash(file), names: map[string]int{}}
+			for _, declaration := range syntax.Decls {
+				f.declaration = nameOf(declaration)
+				ast.Inspect(declaration, f.visit)
+			}
 			found = append(found, f.found...)
 		}
 	}
@@ -58,10 +66,27 @@ func findConditions(layer string) ([]condition, error) {
 	return found, nil
 }
 
+// nameOf returns the name of a function, or of the first variable of a declaration.
+func nameOf(declaration ast.Decl) string {
+	if function, ok := declaration.(*ast.FuncDecl); ok {
+		return function.Name.Name
+	}
+
+	for node := range ast.Preorder(declaration) {
+		if name, ok := node.(*ast.Ident); ok {
+			return name.Name
+		}
+	}
+
+	return ""
+}
+
 // A finder collects the conditions of one file.
 type finder struct {
-	pkg   *packages.Package
-	file  string
+	pkg               *packages.Package
+	file, declaration string
+	// names counts the conditions by their names without a number.
+	names map[string]int
 	found []condition
 }
 
@@ -69,6 +94,12 @@ func (f *finder) visit(node ast.Node) bool {
 	switch node := node.(type) {
 	case *ast.IfStmt:
 		f.addBranch(node.Cond, node.Body.List)
+
+	case *ast.ReturnStmt:
+		f.addRequirements(node.Results)
+
+	case *ast.AssignStmt:
+		f.addRequirements(node.Rhs)
 
 	case *ast.SwitchStmt:
 		if node.Tag != nil {
@@ -110,15 +141,43 @@ func (f *finder) addBranch(test ast.Expr, body []ast.Stmt) {
 		return
 	}
 
+	f.add(test, condition{refuses: refuses})
+}
+
+func (f *finder) addRequirements(values []ast.Expr) {
+	for _, value := range values {
+		if parts := conjuncts(value); len(parts) > 1 {
+			for _, part := range parts {
+				f.add(part, condition{isRequirement: true})
+			}
+		}
+	}
+}
+
+// conjuncts returns a, b and c for a && b && c.
+func conjuncts(value ast.Expr) []ast.Expr {
+	if and, ok := value.(*ast.BinaryExpr); ok && and.Op == token.LAND {
+		return append(conjuncts(and.X), and.Y)
+	}
+
+	return []ast.Expr{value}
+}
+
+// add completes a condition with its position and name.
+func (f *finder) add(test ast.Expr, c condition) {
 	start := f.pkg.Fset.Position(test.Pos())
-	f.found = append(f.found, condition{
-		id:      fmt.Sprintf("%s:%d:%d", f.file, start.Line, start.Column),
-		file:    f.file,
-		start:   start.Offset,
-		end:     f.pkg.Fset.Position(test.End()).Offset,
-		text:    types.ExprString(test),
-		refuses: refuses,
-	})
+	c.id = fmt.Sprintf("%s:%d:%d", f.file, start.Line, start.Column)
+	c.file = f.file
+	c.start = start.Offset
+	c.end = f.pkg.Fset.Position(test.End()).Offset
+
+	c.name = f.declaration + ": " + types.ExprString(test)
+	f.names[c.name]++
+	if n := f.names[c.name]; n > 1 {
+		c.name += fmt.Sprintf(" #%d", n)
+	}
+
+	f.found = append(f.found, c)
 }
 
 var errorType = types.Universe.Lookup("error").Type().Underlying().(*types.Interface)

@@ -16,8 +16,8 @@ import (
 	"strings"
 )
 
-// requiredPercent is the share of mutants that the tests must catch. Some conditions cannot be true, or a later check
-// repeats them.
+// requiredPercent is the share of mutants that the tests must catch. The rest allows for equivalent mutants that are
+// not listed yet.
 const requiredPercent = 90
 
 type options struct {
@@ -26,6 +26,8 @@ type options struct {
 	tests     string
 	wide      bool
 	unreached bool
+	// equivalents is the text of equivalent.txt, or empty to include its conditions.
+	equivalents string
 	// places are folders, files, and positions of the form FILE:LINE or FILE:LINE:COLUMN.
 	places []string
 }
@@ -35,10 +37,21 @@ func main() {
 	flag.Uint64Var(&o.seed, "seed", 1, "selects the sample")
 	flag.IntVar(&o.sample, "sample", 0, "number of mutants; 0 for all")
 	flag.StringVar(&o.tests, "run", ".", "use only the tests that match this regular expression")
-	flag.BoolVar(&o.wide, "wide", false, "also disable conditions that skip an item, return early or clear a field")
+	flag.BoolVar(&o.wide, "wide", false, "also disable requirements, and conditions that skip, return early or clear")
 	flag.BoolVar(&o.unreached, "unreached", false, "only list the conditions that are true in no test")
+	withEquivalents := flag.Bool("equivalent", false, "also disable the conditions in equivalent.txt")
 	flag.Parse()
+
 	o.places = flag.Args()
+	if !*withEquivalents {
+		list, err := os.ReadFile(equivalentsFile)
+		if err != nil {
+			fmt.Fprintf(os.Stderr, "mutants: %v; run it from the root of the repository\n", err)
+			os.Exit(1)
+		}
+
+		o.equivalents = string(list)
+	}
 
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	err := run(ctx, o, os.Stdout)
@@ -65,6 +78,7 @@ func run(ctx context.Context, o options, out io.Writer) error {
 
 	conditions := map[string][]condition{}
 	var candidates []condition
+	listed := 0
 	for _, layer := range layers {
 		found, err := findConditions(layer)
 		if err != nil {
@@ -72,7 +86,14 @@ func run(ctx context.Context, o options, out io.Writer) error {
 		}
 
 		conditions[layer] = found
-		candidates = append(candidates, slices.DeleteFunc(slices.Clone(found), o.excludes)...)
+		selected, err := withoutEquivalents(found, layer, o.equivalents)
+		if err != nil {
+			return err
+		}
+
+		selected = slices.DeleteFunc(selected, o.excludes)
+		candidates = append(candidates, selected...)
+		listed += len(slices.DeleteFunc(slices.Clone(found), o.excludes)) - len(selected)
 	}
 
 	if len(candidates) == 0 {
@@ -80,7 +101,11 @@ func run(ctx context.Context, o options, out io.Writer) error {
 	}
 
 	mutants := sample(candidates, o.seed, o.sample)
-	fmt.Fprintf(out, "%d of %d conditions, seed %d\n", len(mutants), len(candidates), o.seed)
+	title := fmt.Sprintf("%d of %d conditions, seed %d", len(mutants), len(candidates), o.seed)
+	if listed > 0 {
+		title += fmt.Sprintf("; %d more in %s", listed, path.Base(equivalentsFile))
+	}
+	_, _ = fmt.Fprintln(out, title)
 
 	missed := 0
 	for _, layer := range layers {
@@ -97,7 +122,7 @@ func run(ctx context.Context, o options, out io.Writer) error {
 	}
 
 	caught := len(mutants) - missed
-	fmt.Fprintf(out, "caught %d of %d\n", caught, len(mutants))
+	_, _ = fmt.Fprintf(out, "caught %d of %d\n", caught, len(mutants))
 	if caught*100 < len(mutants)*requiredPercent {
 		return fmt.Errorf("the tests must catch %d %%; write tests for the conditions above", requiredPercent)
 	}
@@ -116,7 +141,7 @@ func (o options) testLayer(ctx context.Context, layer string, all, mutants []con
 	if err != nil {
 		return 0, err
 	}
-	defer os.RemoveAll(work)
+	defer func() { _ = os.RemoveAll(work) }()
 
 	tests, err := newSuite(ctx, layer, all, work, o.tests)
 	if err != nil {
@@ -126,7 +151,7 @@ func (o options) testLayer(ctx context.Context, layer string, all, mutants []con
 	missed := 0
 	for _, mutant := range mutants {
 		if len(tests[mutant.id]) == 0 {
-			fmt.Fprintf(out, "%s\tunreached\t%s\n", mutant.id, mutant.text)
+			_, _ = fmt.Fprintf(out, "%s\tunreached\t%s\n", mutant.id, mutant.name)
 			missed++
 			continue
 		}
@@ -141,12 +166,12 @@ func (o options) testLayer(ctx context.Context, layer string, all, mutants []con
 		}
 
 		if !caught {
-			fmt.Fprintf(out, "%s\tsurvived\t%s\n", mutant.id, mutant.text)
+			_, _ = fmt.Fprintf(out, "%s\tsurvived\t%s\n", mutant.id, mutant.name)
 			missed++
 		}
 	}
 
-	fmt.Fprintf(out, "%s: missed %d of %d\n", layer, missed, len(mutants))
+	_, _ = fmt.Fprintf(out, "%s: missed %d of %d\n", layer, missed, len(mutants))
 	return missed, nil
 }
 

@@ -64,6 +64,10 @@ func instrument(file string, conditions []condition) ([]byte, error) {
 	insertions := []insertion{{positions.Position(header.Name.End()).Offset, probeImport}}
 	for _, c := range conditions {
 		call := fmt.Sprintf("mutantprobe.Holds(%q, bool(", c.id)
+		if c.isRequirement {
+			call = fmt.Sprintf("!mutantprobe.Holds(%q, !bool(", c.id)
+		}
+
 		insertions = append(insertions, insertion{c.start, call}, insertion{c.end, "))"})
 	}
 	slices.SortFunc(insertions, func(a, b insertion) int { return cmp.Compare(a.offset, b.offset) })

@@ -24,8 +24,8 @@ func TestRunReportsTheMissedMutants(t *testing.T) {
 			options: options{places: []string{"./" + layer + "/..."}},
 			want: []string{
 				"6 of 6 conditions, seed 0",
-				"/account.go:9:15\tunreached\tclosed",
-				"/account.go:13:5\tsurvived\tamount > 1000",
+				"/account.go:9:15\tunreached\tWithdraw: closed",
+				"/account.go:13:5\tsurvived\tWithdraw: amount > 1000",
 				": missed 2 of 6",
 				"caught 4 of 6",
 			},
@@ -37,14 +37,34 @@ func TestRunReportsTheMissedMutants(t *testing.T) {
 			want:    []string{"1 of 1 conditions, seed 0", ": missed 0 of 1", "caught 1 of 1"},
 		},
 		{
-			name:    "early returns that no test reaches",
+			name:    "other conditions that no test reaches",
 			options: options{places: []string{layer}, wide: true, unreached: true},
 			want: []string{
-				"7 of 7 conditions, seed 0",
-				"/account.go:9:15\tunreached\tclosed",
-				"/account.go:21:5\tunreached\tamount == 0",
-				": missed 2 of 7",
+				"9 of 9 conditions, seed 0",
+				"/account.go:9:15\tunreached\tWithdraw: closed",
+				"/account.go:21:5\tunreached\tWithdraw: amount == 0",
+				"/account.go:48:18\tunreached\tMayOpen: verified",
+				": missed 3 of 9",
 			},
+		},
+		{
+			name:    "a requirement",
+			options: options{places: []string{layer + "/account.go:48:9"}, wide: true},
+			want:    []string{"1 of 1 conditions, seed 0", ": missed 0 of 1", "caught 1 of 1"},
+		},
+		{
+			name: "equivalent mutants",
+			options: options{
+				places:      []string{layer + "/account.go:9"},
+				equivalents: "# A reason.\n" + layer + "/account.go Withdraw: closed\tno account is closed\n",
+			},
+			want: []string{"1 of 1 conditions, seed 0; 1 more in equivalent.txt", ": missed 0 of 1", "caught 1 of 1"},
+		},
+		{
+			name:      "an equivalent mutant that is gone",
+			options:   options{places: []string{layer}, equivalents: layer + "/account.go Withdraw: closed #2\n"},
+			want:      []string{},
+			wantError: true,
 		},
 	} {
 		t.Run(row.name, func(t *testing.T) {

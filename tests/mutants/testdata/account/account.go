@@ -43,3 +43,7 @@ func Drain(items int) bool {
 		}
 	}
 }
+
+func MayOpen(adult, verified bool) bool {
+	return adult && verified
+}

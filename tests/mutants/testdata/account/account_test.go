@@ -32,3 +32,9 @@ func TestDrain(t *testing.T) {
 		t.Error("Drain(3) = true, want false")
 	}
 }
+
+func TestMayOpen(t *testing.T) {
+	if MayOpen(false, true) {
+		t.Error("a minor may open an account")
+	}
+}
