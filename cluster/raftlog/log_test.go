@@ -225,19 +225,23 @@ func truncationAgainstCrash(t *testing.T, kind Kind) {
 		}
 		return log.Reconcile(flushed, 1)
 	}
+
 	t.Run("clamped", rapid.MakeCheck(func(rt *rapid.T) {
 		if err := run(rt, t.TempDir(), true); err != nil {
 			rt.Fatalf("the node cannot start: %v", err)
 		}
 	}))
+
 	t.Run("fault: not clamped", func(t *testing.T) {
-		lost := false
-		rapid.Check(t, func(rt *rapid.T) {
-			lost = lost || errors.Is(run(rt, t.TempDir(), false), ErrGap)
-		})
-		if !lost {
-			t.Error("no run lost entries: the test proves nothing")
+		// The seeds are fixed, because a few random runs may all keep their entries.
+		losesEntries := rapid.Custom(func(rt *rapid.T) bool { return errors.Is(run(rt, t.TempDir(), false), ErrGap) })
+		for seed := range 100 {
+			if losesEntries.Example(seed) {
+				return
+			}
 		}
+
+		t.Error("no run lost entries: the test proves nothing")
 	})
 }
 
