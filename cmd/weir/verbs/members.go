@@ -40,16 +40,13 @@ func (v *verb) checkMembers(records ...*record) error {
 			if v.isUnknown(m) {
 				return v.unknownField(r, m.Name)
 			}
-			if !v.isInput(m.Name) || v.isListOfNames(m) {
+			if !v.isInput(m.Name) {
 				ignored = append(ignored, m.Name)
 			}
 		}
-
-		r.Members = slices.DeleteFunc(r.Members, v.isListOfNames)
 	}
 
 	v.noteIgnored(ignored)
-	v.warnOfMasks(records)
 	return nil
 }
 

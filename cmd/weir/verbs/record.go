@@ -31,6 +31,8 @@ type record struct {
 	at string
 	// items are the objects in the file that gatherItems has made one list.
 	items []*record
+	// unsent are the members that setAsideNames has withheld.
+	unsent []canon.Member
 }
 
 // place returns the file and line of a value, or its pointer in a template.
@@ -118,10 +120,16 @@ func (v *verb) records(c *cobra.Command) ([]*record, error) {
 	if v.file == "" {
 		return nil, nil
 	}
+
 	found, err := readRecords(v.op, c.InOrStdin(), v.file)
 	if err != nil {
 		return nil, err
 	}
+
+	for _, r := range found {
+		v.setAsideNames(r)
+	}
+
 	return found, v.checkMembers(found...)
 }
 

@@ -143,7 +143,7 @@ func (v *verb) once(ctx context.Context, c *cobra.Command, runner op.Runner, cal
 	}
 
 	Warn(c, reply)
-	v.warnOfLostChanges(records, call, reply)
+	v.warnOfSaved(records, call, reply)
 	if v.op.Kind == op.KindCommand {
 		NoteShares(c, reply)
 	}

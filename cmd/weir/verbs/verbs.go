@@ -302,7 +302,12 @@ func (v *verb) options(call *op.Call) error {
 			return &failure.UsageError{Key: "--if-match", Problem: "is not a version", Fix: "write a number, or v and a number"}
 		}
 		if call.Items != nil {
-			return &failure.UsageError{Key: "--if-match", Problem: "cannot apply to several objects", Fix: "write the version of each into the file"}
+			fix := "apply one object at a time"
+			if v.isInput("version") {
+				fix = "write the version of each into the file"
+			}
+
+			return &failure.UsageError{Key: "--if-match", Problem: "cannot apply to several objects", Fix: fix}
 		}
 		call.IfMatch = n
 		if n == 0 {
