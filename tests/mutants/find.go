@@ -20,13 +20,15 @@ type condition struct {
 	id         string // FILE:LINE:COLUMN, from the root of the module
 	file       string
 	start, end int // byte offsets
-	// name has the declaration and the text of the condition, and from the second equal one a number. Unlike the ID,
-	// it stays when lines move.
+	// name has the declaration and the text of the condition, and among equal ones its number and their count. Unlike
+	// the ID, it stays when lines move. It changes when an equal condition is added or removed.
 	name string
 	// refuses reports whether the branch returns a refusal. Other branches leave early or clear a field.
 	refuses bool
 	// isRequirement reports whether it is a part of a && b in a result or an assignment. It refuses by being false.
 	isRequirement bool
+	// isEquivalent reports whether equivalent.txt lists it.
+	isEquivalent bool
 }
 
 // findConditions returns the conditions in a layer and its subfolders, without their tests.
@@ -54,12 +56,12 @@ func findConditions(layer string) ([]condition, error) {
 				return nil, err
 			}
 
-			f := finder{pkg: pkg, file: filepath.ToSlash(file), names: map[string]int{}}
+			f := finder{pkg: pkg, file: filepath.ToSlash(file)}
 			for _, declaration := range syntax.Decls {
 				f.declaration = nameOf(declaration)
 				ast.Inspect(declaration, f.visit)
 			}
-			found = append(found, f.found...)
+			found = append(found, numbered(f.found)...)
 		}
 	}
 
@@ -85,9 +87,7 @@ func nameOf(declaration ast.Decl) string {
 type finder struct {
 	pkg               *packages.Package
 	file, declaration string
-	// names counts the conditions by their names without a number.
-	names map[string]int
-	found []condition
+	found             []condition
 }
 
 func (f *finder) visit(node ast.Node) bool {
@@ -170,14 +170,27 @@ func (f *finder) add(test ast.Expr, c condition) {
 	c.file = f.file
 	c.start = start.Offset
 	c.end = f.pkg.Fset.Position(test.End()).Offset
-
 	c.name = f.declaration + ": " + types.ExprString(test)
-	f.names[c.name]++
-	if n := f.names[c.name]; n > 1 {
-		c.name += fmt.Sprintf(" #%d", n)
-	}
 
 	f.found = append(f.found, c)
+}
+
+// numbered makes the names of a file's conditions unique.
+func numbered(conditions []condition) []condition {
+	counts := map[string]int{}
+	for _, c := range conditions {
+		counts[c.name]++
+	}
+
+	seen := map[string]int{}
+	for i, c := range conditions {
+		if counts[c.name] > 1 {
+			seen[c.name]++
+			conditions[i].name += fmt.Sprintf(" #%d/%d", seen[c.name], counts[c.name])
+		}
+	}
+
+	return conditions
 }
 
 var errorType = types.Universe.Lookup("error").Type().Underlying().(*types.Interface)

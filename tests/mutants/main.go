@@ -78,23 +78,23 @@ func run(ctx context.Context, o options, out io.Writer) error {
 
 	conditions := map[string][]condition{}
 	var candidates []condition
-	listed := 0
 	for _, layer := range layers {
 		found, err := findConditions(layer)
 		if err != nil {
 			return err
 		}
 
-		conditions[layer] = found
-		selected, err := withoutEquivalents(found, layer, o.equivalents)
-		if err != nil {
+		if err := markEquivalents(found, layer, o.equivalents); err != nil {
 			return err
 		}
 
-		selected = slices.DeleteFunc(selected, o.excludes)
-		candidates = append(candidates, selected...)
-		listed += len(slices.DeleteFunc(slices.Clone(found), o.excludes)) - len(selected)
+		conditions[layer] = found
+		candidates = append(candidates, found...)
 	}
+
+	candidates = slices.DeleteFunc(candidates, o.excludes)
+	selected := len(candidates)
+	candidates = slices.DeleteFunc(candidates, func(c condition) bool { return c.isEquivalent })
 
 	if len(candidates) == 0 {
 		return fmt.Errorf("no refusing condition in %s", strings.Join(o.places, ", "))
@@ -102,7 +102,7 @@ func run(ctx context.Context, o options, out io.Writer) error {
 
 	mutants := sample(candidates, o.seed, o.sample)
 	title := fmt.Sprintf("%d of %d conditions, seed %d", len(mutants), len(candidates), o.seed)
-	if listed > 0 {
+	if listed := selected - len(candidates); listed > 0 {
 		title += fmt.Sprintf("; %d more in %s", listed, path.Base(equivalentsFile))
 	}
 	_, _ = fmt.Fprintln(out, title)

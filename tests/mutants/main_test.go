@@ -44,3 +44,26 @@ func TestSampleDependsOnlyOnTheSeed(t *testing.T) {
 		t.Error("the samples with the seeds 1 and 2 are equal")
 	}
 }
+
+func TestAnAddedConditionInvalidatesTheEntryOfAnEqualOne(t *testing.T) {
+	t.Parallel()
+
+	guard := condition{file: "core/a/a.go", name: "Create: f != nil"}
+	for _, row := range []struct {
+		entry      string
+		conditions int
+		wantError  bool
+	}{
+		{"Create: f != nil", 1, false},
+		{"Create: f != nil", 2, true},
+		{"Create: f != nil #2/2", 2, false},
+		{"Create: f != nil #2/2", 3, true},
+	} {
+		found := numbered(slices.Repeat([]condition{guard}, row.conditions))
+
+		err := markEquivalents(found, "core/a", guard.file+" "+row.entry)
+		if (err != nil) != row.wantError {
+			t.Errorf("%q among %d conditions: got %v, want an error: %t", row.entry, row.conditions, err, row.wantError)
+		}
+	}
+}
