@@ -484,13 +484,31 @@ const (
 
 // Feature level 13.
 const (
+	// AcceptedOwners counts only owners who have accepted for the protection of the last owner. At earlier levels, an
+	// owner who has only been offered the role counts too.
+	AcceptedOwners Gate = 13
 	// BackupInspection records the inspections of the place of backups. At earlier levels, a fork appears only as the
 	// error of a backup.
 	BackupInspection Gate = 13
+	// FreezeStage refuses each command that changes a frozen organization, except declared ones. At earlier levels,
+	// only the handlers that check for it do.
+	FreezeStage Gate = 13
+	// HiddenConditions refuses the condition of object.modify if it names a path that is hidden from the caller. At
+	// earlier levels, it is evaluated on the redacted content.
+	HiddenConditions Gate = 13
 	// ImportDeletion records the deletion of an import that is erased. At earlier levels, it is withdrawn as if by the
 	// partner, but no receipt lists that.
 	ImportDeletion Gate = 13
 	// OutrankedImpersonations rejects a command under an impersonation whose user has since received access that the
 	// impersonator lacks. At earlier levels, only the receiving node checks that, before the log.
 	OutrankedImpersonations Gate = 13
+	// PublicRefusals gives the reason when a command is refused on an object that the caller can read publicly. At
+	// earlier levels, the object is not found.
+	PublicRefusals Gate = 13
+	// RecordedAnswers records each answer that depends on content under a strict read policy. At earlier levels, only
+	// answers that contain the content are recorded.
+	RecordedAnswers Gate = 13
+	// ViewTags lets a precondition name the view for which its tag was issued. At earlier levels, it compares only the
+	// version.
+	ViewTags Gate = 13
 )
