@@ -3,9 +3,9 @@ package edit
 import (
 	"slices"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/datapath"
 	"github.com/weir-store/weir/core/fault"
 )
 
@@ -19,35 +19,18 @@ func parsePath(text string) (names []string, problem string) {
 	if !inData {
 		return nil, "a path begins with data and names a field, such as data.stock"
 	}
-	for more := true; more; {
-		if len(names) == maxNames {
-			return nil, "a path has at most 8 names"
-		}
-		name, after, ok := cutName(rest)
-		if rest, more = strings.CutPrefix(after, "."); !ok || !more && rest != "" {
-			return nil, "is not a path; join names by dots, and put a name with other characters than letters, digits and _ in backquotes"
-		}
-		names = append(names, name)
-	}
-	return names, ""
-}
 
-// cutName returns the name at the start of a text, and the rest. Between backquotes, a backquote is doubled.
-func cutName(text string) (name, rest string, ok bool) {
-	if !strings.HasPrefix(text, "`") {
-		rest = strings.TrimLeftFunc(text, inName)
-		return text[:len(text)-len(rest)], rest, len(rest) < len(text)
+	path, after, invalid := datapath.Portable.Cut(rest)
+	if len(path) > maxNames || (len(path) == maxNames && invalid != datapath.None) {
+		return nil, "a path has at most 8 names"
 	}
-	for rest = text; strings.HasPrefix(rest, "`"); {
-		if _, rest, ok = strings.Cut(rest[1:], "`"); !ok {
-			return "", "", false
-		}
-	}
-	return strings.ReplaceAll(text[1:len(text)-len(rest)-1], "``", "`"), rest, true
-}
 
-func inName(r rune) bool {
-	return r == '_' || r >= utf8.RuneSelf || r >= '0' && r <= '9' || r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z'
+	if invalid != datapath.None || after != "" {
+		return nil, "is not a path; join names by dots, " +
+			"and put a name with other characters than letters, digits and _ in backquotes"
+	}
+
+	return path.Names(), ""
 }
 
 func hasPrefix(path, prefix []string) bool {

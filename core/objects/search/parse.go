@@ -7,6 +7,7 @@ import (
 	"unicode"
 
 	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/datapath"
 	"github.com/weir-store/weir/core/fault"
 )
 
@@ -196,7 +197,7 @@ func (p *parser) value() Value {
 	case '"':
 		return p.jsonString()
 	}
-	word := p.run(func(r rune) bool { return inName(r) || strings.ContainsRune("+-.", r) })
+	word := p.run(func(r rune) bool { return datapath.InName(r) || strings.ContainsRune("+-.", r) })
 	v, f := canon.Parse([]byte(strings.ToLower(word)))
 	switch {
 	case f == nil:

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/datapath"
 	"github.com/weir-store/weir/core/fault"
 )
 
@@ -12,7 +13,7 @@ import (
 type Path []string
 
 // Data is the first name of a path into the data.
-const Data = "data"
+const Data = datapath.Data
 
 // Properties are the paths outside of the data.
 var Properties = []string{"id", "type", "owner_id", "version", "created_at", "updated_at", "created_by"}
@@ -31,11 +32,7 @@ func ParsePath(text, place string) (Path, *fault.Fault) {
 // path scans a path.
 func (s *scanner) path() Path {
 	start := s.skipSpace()
-	p := Path{s.name()}
-	for s.fault == nil && s.peek() == '.' {
-		s.at++
-		p = append(p, s.name())
-	}
+	p := s.names()
 	switch {
 	case s.fault != nil, len(p) == 1 && slices.Contains(Properties, p[0]):
 	case len(p) == 1 && s.peek() == '(':
@@ -64,28 +61,26 @@ func (p Path) suggestion() string {
 	return "data.NAME"
 }
 
-// name scans a name, which may be in backquotes.
-func (s *scanner) name() string {
-	if s.peek() == '`' {
-		return s.quoted("the name has no closing backquote; add `")
+// names scans names that are joined by dots. After an error, the last one is empty.
+func (s *scanner) names() Path {
+	path, rest, problem := datapath.Filter.Cut(s.text[s.at:])
+	s.at = len(s.text) - len(rest)
+
+	switch problem {
+	case datapath.None:
+		return path.Names()
+	case datapath.UnclosedQuote:
+		s.fail(s.at, "the name has no closing backquote; add `")
+	case datapath.MissingName:
+		s.fail(s.at, "expected a path, such as data.status; "+
+			"put a name with other characters than letters, digits and _ in backquotes")
 	}
-	name := s.word()
-	if name == "" {
-		s.fail(s.at, "expected a path, such as data.status; put a name with other characters than letters, digits and _ in backquotes")
-	}
-	return name
+
+	return append(path.Names(), "")
 }
 
 // String returns the path in the form that ParsePath reads.
-func (p Path) String() string {
-	names := slices.Clone(p)
-	for i, name := range names {
-		if name == "" || strings.ContainsFunc(name, func(r rune) bool { return !inName(r) }) {
-			names[i] = "`" + strings.ReplaceAll(name, "`", "``") + "`"
-		}
-	}
-	return strings.Join(names, ".")
-}
+func (p Path) String() string { return datapath.Filter.Format(datapath.Of(p...)) }
 
 // InData reports whether the path leads into the data.
 func (p Path) InData() bool { return p[0] == Data }

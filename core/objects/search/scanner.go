@@ -6,6 +6,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/weir-store/weir/core/datapath"
 	"github.com/weir-store/weir/core/fault"
 )
 
@@ -89,11 +90,7 @@ func (s *scanner) run(in func(rune) bool) string {
 	return run
 }
 
-func inName(r rune) bool {
-	return r == '_' || unicode.IsLetter(r) || unicode.IsDigit(r) || unicode.IsMark(r)
-}
-
-func (s *scanner) word() string { return s.run(inName) }
+func (s *scanner) word() string { return s.run(datapath.InName) }
 
 // take scans a symbol if it is next.
 func (s *scanner) take(symbol string) bool {
