@@ -180,6 +180,10 @@ func fields(b *bytes.Buffer, indent string, s *op.Shape) {
 		return
 	}
 	for _, f := range s.Fields {
+		if f.Unlogged {
+			continue
+		}
+
 		b.WriteString(indent + f.Name + " " + forms[f.Form])
 		for _, mark := range []struct {
 			word string

@@ -19,6 +19,7 @@ import (
 	"github.com/weir-store/weir/core/events/webhook"
 	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/flow"
+	"github.com/weir-store/weir/core/guards"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/account"
 	"github.com/weir-store/weir/core/identity/agent"
@@ -88,7 +89,10 @@ type Wiring struct {
 // order, so a change that affects an outcome needs a feature level.
 func NewWiring() Wiring {
 	return Wiring{
-		Op:         op.Wiring{Authorizer: access.Authorizer{}, CheckAgent: access.CheckAgent, DecideInBranch: access.DecideInBranch, Commands: commandCallbacks()},
+		Op: op.Wiring{
+			Authorizer: access.Authorizer{}, CheckAgent: access.CheckAgent, DecideInBranch: access.DecideInBranch,
+			Commands: commandCallbacks(), Examiners: guards.Examiners(),
+		},
 		Objects:    objectCallbacks(),
 		References: references.Wiring{Holds: lifecycle.HeldBy},
 		Consent:    consent.Wiring{Accepted: access.Accepted, Joined: tenancy.Joined},

@@ -30,6 +30,9 @@ func Rehearse(b *state.Batch, c *entry.Command, r *op.Rehearsal) (_ *fault.Fault
 		return nil, r.Err
 	}
 	c.Basis = e.tx.Basis
+	if err == nil && r.Succeeded != nil {
+		r.Succeeded(e.tx, e.outcome.Outputs)
+	}
 	rejected, ok := errors.AsType[*rejection](err)
 	if !ok {
 		return nil, err

@@ -175,6 +175,8 @@ type Operation struct {
 	Prepares bool
 	// TakesContent and ShowsContent report whether the input and the output have a member with the option content.
 	TakesContent, ShowsContent bool
+	// HasFindings reports whether the output embeds Examined.
+	HasFindings bool
 	// Needs lists the services of the node that Prepare or the handler of a query uses.
 	Needs []Service
 	// IgnoresImpersonation operations always concern the caller itself, even during an
@@ -436,6 +438,7 @@ func declare(set *Set, kind Kind, typed typedSpec) *Operation {
 	cursor, ok := o.Input.Field("cursor")
 	o.Paged, o.IsRaw = ok && cursor.Query, out == reflect.TypeFor[Raw]()
 	_, o.ETagged = o.Result.(interface{ ETagVersion() uint64 })
+	o.HasFindings = reflect.PointerTo(out).Implements(reflect.TypeFor[findingsSetter]())
 	declareCursor(o)
 	o.probing.field = RecordField(o)
 	o.sealedOutput = o.Output.hasSealed()

@@ -122,6 +122,8 @@ type Field struct {
 	// Secret members are never logged. Personal members are secret members that forms may show to
 	// the person who enters them, such as an e-mail address.
 	Prepared, Secret, Personal bool
+	// Unlogged members only concern the node that receives the call, so they need no feature level.
+	Unlogged bool
 	// Content members become a part of an object. A cluster that seals content keeps them out of the log; see Conceal.
 	Content bool
 	// Ordered members are JSON whose order of names has a meaning. Clients do not sort them; see Received.
@@ -334,6 +336,7 @@ var flagOptions = map[string]func(*Field){
 	"prepared": func(f *Field) { f.Prepared = true },
 	"secret":   func(f *Field) { f.Secret = true },
 	"personal": func(f *Field) { f.Secret, f.Personal = true, true },
+	"unlogged": func(f *Field) { f.Unlogged = true },
 	"segment":  func(f *Field) { f.Segment = true },
 	"filter":   func(f *Field) { f.Filter = true },
 	"blank":    func(f *Field) { f.Blank = true },
@@ -351,7 +354,7 @@ var flagOptions = map[string]func(*Field){
 	"rows":       func(f *Field) { f.Hints.Rows = true },
 }
 
-// options parses the op tag: required, path, query, header=Name, whole, prepared, secret, personal, content, ordered,
+// options parses the op tag: required, path, query, header=Name, whole, prepared, secret, personal, unlogged, content, ordered,
 // compared[=entity], segment, filter, blank, perpage, included, min=n, max=n[KiB], schema=n, since=n, only=verb, enum=a|b (enum=permission
 // lists all permissions), id=prefix|prefix, below=level:a|b (prefixes or enum) or below=level:nKiB. The options for Hints are words, clear=help, past,
 // selects, verbatim, on, default=text, pairs=number|item, completes=kind, suggest=a|b,

@@ -124,7 +124,7 @@ func PathValues(o *Operation, in canon.Value) canon.Value {
 // removed, prepared members added, and texts normalized. Members that a schema version added are
 // omitted if null, so that the previous version suffices.
 func Logged(o *Operation, in canon.Value, prepared any) (canon.Value, error) {
-	out := choose(o, in, func(f *Field) bool { return !f.Secret })
+	out := choose(o, in, func(f *Field) bool { return !f.Secret && !f.Unlogged })
 	v := reflect.ValueOf(prepared)
 	for _, f := range o.Input.Fields {
 		if given, ok := out.Get(f.Name); !f.Prepared && (!ok || !normalizes(o, f, given, v.FieldByIndex(f.index))) {

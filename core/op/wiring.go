@@ -16,6 +16,8 @@ type Wiring struct {
 	DecideInBranch func(v *View, isCommand bool, use BranchUse, target Target) *Decision
 	// Commands run after the handlers of their commands, in this order.
 	Commands []Callback
+	// Examiners compute the findings of commands, on the node that receives them.
+	Examiners []Examiner
 
 	// declared has the values of Declare in the sets of the catalog.
 	declared []any `wiring:"optional"`

@@ -21,6 +21,7 @@ type CreateInput struct {
 	ScopeID     urn.ID  `json:"scope_id,omitempty" op:"id=scp|org" doc:"restrict the rule to this scope and those below it, whose administrators can then create and change it"`
 	ObjectID    urn.ID  `json:"object_id,omitempty" op:"id=obj" doc:"restrict the rule to this object, whose owner can then create and change it"`
 	Effects     *bool   `json:"effects,omitempty" op:"schema=2,since=12" doc:"false limits the rule to the calls whose own action it names, so that a rule against update or delete allows rollbacks; true if absent"`
+	op.Strictness
 }
 
 // Create creates a rule. It has no effect until it is bound to a target.

@@ -241,6 +241,7 @@ type Rule struct {
 	CreatedBy   urn.ID     `json:"created_by" doc:"the principal that created the rule"`
 	UpdatedAt   state.Time `json:"updated_at" doc:"when the rule was last changed"`
 	EntryID     urn.ID     `json:"registry_entry_id" doc:"the registry entry of the rule"`
+	op.Examined
 }
 
 // TableColumns implements op.Listed.

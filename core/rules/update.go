@@ -18,6 +18,7 @@ type UpdateInput struct {
 	Effects    *bool   `json:"effects,omitempty" op:"schema=2,since=12" doc:"false limits the rule to the calls whose own action it names, so that a rule against update or delete allows rollbacks"`
 	Reason     string  `json:"reason,omitempty" op:"max=1024" doc:"the reason, for the history"`
 	Version    uint64  `json:"version,omitempty" op:"min=1" doc:"the expected current version; the request fails if it has changed"`
+	op.Strictness
 }
 
 // Update adds a new version of a rule, which takes effect immediately.

@@ -60,10 +60,11 @@ func (w *write) run(ctx context.Context) (*op.Reply, error) {
 	}
 	for err == nil {
 		err = runStages(ctx,
-			w.rehearse,   // compute what the state machine must not, such as the verdict of a schema
-			w.authorize,  // reject what must not fill the log
-			w.propose,    // have the log apply the command
-			w.buildReply, // turn the outcome into what the caller sees
+			w.rehearse,    // compute what the state machine must not, such as the verdict of a schema
+			w.checkStrict, // refuse a guard that would have findings, if the caller asks for that
+			w.authorize,   // reject what must not fill the log
+			w.propose,     // have the log apply the command
+			w.buildReply,  // turn the outcome into what the caller sees
 		)
 		if !op.IsOutdatedBasis(err) && !keys.IsOutdated(err) {
 			break

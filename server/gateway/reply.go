@@ -17,15 +17,20 @@ import (
 
 // replyBuilder turns the outcomes of commands into replies.
 type replyBuilder struct {
-	log    Log
-	states *stateReader
-	sealer sealer
+	log     Log
+	states  *stateReader
+	sealer  sealer
+	catalog *op.Catalog
+	// view is the function of environment.
+	view func(ctx context.Context, s *openState, call *op.Call, caller *op.Caller) *op.View
 	// published is the function of environment.
 	published func(ctx context.Context, call *op.Call, caller *op.Caller, fn func(v *op.View)) error
 }
 
 func newReplyBuilder(n *environment) *replyBuilder {
-	return &replyBuilder{log: n.log, states: n.states, sealer: n.sealer, published: n.published}
+	return &replyBuilder{
+		log: n.log, states: n.states, sealer: n.sealer, catalog: n.states.catalog, view: n.view, published: n.published,
+	}
 }
 
 // reply returns what the caller sees of an outcome, including one-time secrets.
@@ -93,7 +98,8 @@ func (b *replyBuilder) results(ctx context.Context, call *op.Call, c *command, o
 			}
 		}
 	}
-	return results, nil
+
+	return results, b.addFindings(ctx, call, c, out, results)
 }
 
 // withContent returns an output with the data of its sealed versions in place of their references. If the data of a command that

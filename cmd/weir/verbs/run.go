@@ -250,7 +250,8 @@ func printWarning(c *cobra.Command, text string) {
 	}
 }
 
-// Warn prints the member warnings of an answer or of the results of a batch, each once, and a warning for each quota that the call exceeded.
+// Warn prints the members findings and warnings of an answer or of the results of a batch, each once, and a warning for each
+// quota that the call exceeded.
 func Warn(c *cobra.Command, reply *op.Reply) {
 	type result struct {
 		Warnings []string `json:"warnings"`
@@ -259,8 +260,11 @@ func Warn(c *cobra.Command, reply *op.Reply) {
 		result
 		Results []result `json:"results"`
 	}
+
+	printed := map[string]bool{}
+	warnOfFindings(c, reply, printed)
+
 	if bytes.Contains(reply.Output, []byte(`"warnings"`)) && json.Unmarshal(reply.Output, &answer) == nil {
-		printed := map[string]bool{}
 		for _, r := range append(answer.Results, answer.result) {
 			for _, text := range r.Warnings {
 				if !printed[text] {

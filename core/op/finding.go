@@ -1,0 +1,113 @@
+package op
+
+import (
+	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/state"
+)
+
+// GuardFinding is a reason why a guard has no effect, or less than it appears to have.
+type GuardFinding struct {
+	Code    string `json:"code" doc:"the kind of the problem, such as rule-unbound; codes never change"`
+	Pointer string `json:"pointer" doc:"the JSON Pointer of the cause in the input that creates the guard; empty for the whole guard"`
+	Detail  string `json:"detail" doc:"the problem"`
+	Fix     string `json:"fix" doc:"the likely fix"`
+}
+
+// Examined is embedded in the output of a command that has an Examiner. Its handler leaves it empty, since the node that
+// receives the call adds the findings to the reply.
+type Examined struct {
+	// Findings is a pointer, so that programs can compare outputs.
+	Findings *[]GuardFinding `cbor:"-" json:"findings,omitempty" doc:"why a guard has no effect, or less than it appears to have; absent if there is no reason"`
+}
+
+// SetFindings replaces the findings. An empty list leaves the field absent.
+func (f *Examined) SetFindings(all []GuardFinding) {
+	f.Findings = nil
+	if len(all) > 0 {
+		f.Findings = &all
+	}
+}
+
+// Strictness is embedded in the input of a command that has an Examiner.
+type Strictness struct {
+	Strict bool `json:"strict,omitempty" op:"unlogged" doc:"fail with validation-failed, and change nothing, if the reply would have findings"`
+}
+
+// IsStrict reports whether a decoded input has strict: true.
+func IsStrict(in any) bool {
+	s, ok := in.(interface{ isStrict() bool })
+	return ok && s.isStrict()
+}
+
+func (s Strictness) isStrict() bool { return s.Strict }
+
+// Examiner computes the findings of a command.
+type Examiner struct {
+	command *Operation
+	run     func(v *View, in, out any) []GuardFinding
+}
+
+// Examine returns the Examiner of a command whose output embeds Examined. The function gets the state after the call, or after
+// its whole batch, with the caller's rights. It runs on the receiving node, so it needs no feature level. Its result must not
+// depend on anything that the caller may not see.
+func Examine[In, Out any](c Command[In, Out], run func(v *View, in In, out Out) []GuardFinding) Examiner {
+	return Examiner{c.Operation, func(v *View, in, out any) []GuardFinding { return run(v, in.(In), out.(Out)) }}
+}
+
+// Examines reports whether an operation has an Examiner.
+func (c *Catalog) Examines(o *Operation) bool { return o.HasFindings && c.examiner(o) != nil }
+
+func (c *Catalog) examiner(o *Operation) *Examiner {
+	all := state.LayerOf[Wiring](c.wiring).Examiners
+	for i := range all {
+		if all[i].command == o || all[i].command == o.variantOf {
+			return &all[i]
+		}
+	}
+
+	return nil
+}
+
+// FindingsOf runs the Examiner of an operation. logged is its input in the log, and outputs are those of its call up to its own.
+func FindingsOf(v *View, o *Operation, logged canon.Value, outputs [][]byte) ([]GuardFinding, error) {
+	last := len(outputs) - 1
+	resolved, f := Resolve(o, logged, outputs[:last], v.FeatureLevel())
+	if f != nil {
+		return nil, f
+	}
+
+	in, f := Load(o, resolved)
+	if f != nil {
+		return nil, f
+	}
+
+	out, err := decodeOutput(o, outputs[last])
+	if err != nil {
+		return nil, err
+	}
+
+	return v.Catalog.examiner(o).run(v, in, out.Interface()), nil
+}
+
+// WithFindings returns an output with some findings.
+func WithFindings(o *Operation, raw JSON, all []GuardFinding) (JSON, error) {
+	if len(all) == 0 {
+		return raw, nil
+	}
+
+	return EditOutput(o, raw, func(out any) { out.(findingsSetter).SetFindings(all) })
+}
+
+// findingsSetter is a pointer to an output that embeds Examined.
+type findingsSetter interface{ SetFindings(all []GuardFinding) }
+
+// RefusedAsStrict returns the fault of a call with strict: true that would have some findings.
+func RefusedAsStrict(all []GuardFinding) *fault.Fault {
+	f := fault.New(fault.ValidationFailed, "%s; %s, or omit strict", all[0].Detail, all[0].Fix)
+	for _, x := range all {
+		f = f.At(fault.Item{Pointer: x.Pointer, Code: x.Code, Detail: x.Detail + "; " + x.Fix})
+	}
+
+	return f
+}
