@@ -68,6 +68,8 @@ type Wiring struct {
 	Op            op.Wiring
 	Objects       objects.Wiring
 	References    references.Wiring
+	Contract      contract.Wiring
+	Unique        unique.Wiring
 	Consent       consent.Wiring
 	Access        access.Wiring
 	Identity      identity.Wiring
@@ -95,6 +97,8 @@ func NewWiring() Wiring {
 		},
 		Objects:    objectCallbacks(),
 		References: references.Wiring{Holds: lifecycle.HeldBy},
+		Contract:   contract.Wiring{Findings: guards.OfContract},
+		Unique:     unique.Wiring{Findings: guards.OfUnique},
 		Consent:    consent.Wiring{Accepted: access.Accepted, Joined: tenancy.Joined},
 		Access:     access.Wiring{ReadsAreStrict: reads.AreStrict},
 		Identity:   identity.Wiring{Orgs: org.Organizations{}},

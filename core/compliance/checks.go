@@ -90,7 +90,7 @@ var checks = []*check{
 	{integrity, "invitation_integrity", "pending invitations have no end time, all others have one, and there is at most one pending invitation per organization and identifier", "tenancy", forRows(checkInvitation, key.Invitation)},
 	{policy, "identifier_spelling", "no two users have the same e-mail address in different spellings; this causes a warning, and each user logs in with their own spelling", "identity", forRows(checkIdentifier, key.Identifier)},
 	{policy, "group_depth", "all groups above a group count for its members; a sixth level, or more than 1,000 groups, causes a warning, because their deny rules do not apply", "identity", forRows(checkGroupDepth, key.Principal)},
-	{policy, "rule_words", "the conditions of rules contain only known terms; a condition with an unknown term never matches and causes a warning, as does a redaction, quota, retention or feature_flag rule without effect", "rules", checkRuleTerms},
+	{policy, "rule_words", guardsDoc, "rules", checkGuards},
 	{policy, "tuple_rules", "tuple rules for organizations, scopes and objects do not imply roles; such a rule has no effect and causes a warning", "tenancy/tuple", forRows(checkTupleRule, key.TupleRule)},
 	{integrity, "job_consistency", "every job is in the indexes of its status, and the counts of queues, groups and concurrency keys match the leases", "scheduling/job", checkJobs},
 	{integrity, "unique_integrity", "every active object has the row of its current values under each unique constraint, and no other object has one", "objects", forRows(checkUnique, key.Object)},

@@ -5,7 +5,9 @@
 package guards
 
 import (
+	"github.com/weir-store/weir/core/objects/unique"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/registry/contract"
 	"github.com/weir-store/weir/core/rules"
 )
 
@@ -15,6 +17,8 @@ type finding = op.GuardFinding
 // Examiners returns the op.Wiring.Examiners of the commands that create, change or bind a guard.
 func Examiners() []op.Examiner {
 	return []op.Examiner{
+		op.Examine(contract.Set, ofContractSet),
+		op.Examine(unique.Create, ofUniqueCreate),
 		op.Examine(rules.Create, func(v *op.View, _ rules.CreateInput, out rules.Rule) []finding { return OfRule(v, out.ID) }),
 		op.Examine(rules.Update, func(v *op.View, _ rules.UpdateInput, out rules.Rule) []finding { return OfRule(v, out.ID) }),
 	}

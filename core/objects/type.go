@@ -49,6 +49,15 @@ func Types(v state.View, name string) []string {
 	return state.Spellings(v, state.Key(key.ObjectType), name)
 }
 
+// TypeNames returns the names of the first types that were used or configured.
+func TypeNames(v state.View, limit int) (names []string) {
+	for _, t := range state.Take(types.Scan(v, state.AfterPart("", key.ObjectType)), limit) {
+		names = append(names, t.Name)
+	}
+
+	return names
+}
+
 // findOrCreateType returns a type, and creates it if it does not exist yet.
 func findOrCreateType(tx *op.Tx, name string) (*Type, *fault.Fault) {
 	if t, known := FindType(tx, name); known {

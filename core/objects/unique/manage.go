@@ -28,6 +28,8 @@ const maxPath = 256
 // TypeInput names a type.
 type TypeInput struct {
 	Type string `json:"type" op:"path,compared=object_type,min=1,max=128" doc:"the type of the objects; it does not need to have objects yet"`
+
+	Findings bool `json:"findings,omitempty" op:"query,only=list,schema=2" doc:"add the reasons why a constraint has less effect than it appears to have"`
 }
 
 // NameInput names a constraint.
@@ -44,6 +46,7 @@ type CreateInput struct {
 	IgnoreCase bool       `json:"ignore_case,omitempty" doc:"texts that differ only in case are equal"`
 	Members    [][]string `json:"members,omitempty" op:"prepared" doc:"the parsed paths"`
 	KeyCheck   string     `json:"key_check,omitempty" op:"prepared" doc:"identifies the key of the digests"`
+	op.Strictness
 }
 
 // Info is the representation of a constraint in responses.
@@ -51,6 +54,7 @@ type Info struct {
 	Constraint
 	ObjectIDs []urn.ID `json:"object_ids,omitempty" doc:"with the cause duplicate: some of the objects with equal values, as far as you can read them"`
 	Warning   string   `json:"warning,omitempty" doc:"in the reply of unique.create: a likely mistake"`
+	op.Examined
 }
 
 // Columns implements op.Tabular.
@@ -59,7 +63,7 @@ func (Info) Columns() []string {
 }
 
 var (
-	exampleName = NameInput{TypeInput{"customer"}, "email"}
+	exampleName = NameInput{TypeInput{Type: "customer"}, "email"}
 	example     = Info{Constraint: Constraint{
 		Type: "customer", Name: "email", Paths: []string{"data.email"}, Per: PerOrganization, IgnoreCase: true, Status: Building,
 		CreatedAt: sample.Time, CreatedBy: "alice",
@@ -186,6 +190,7 @@ type Listed struct {
 // List returns the constraints of a type.
 var List = op.NewQuery(Ops, op.Spec[TypeInput, Listed]{
 	Name:    "list",
+	Schema:  2,
 	Summary: "List the unique constraints of an object type.",
 	Doc:     "The list has the constraints of the organization that the call names, and then the constraints of the cluster.",
 	Route:   "GET /v1/object-types/{type}/unique",
@@ -196,7 +201,13 @@ var List = op.NewQuery(Ops, op.Spec[TypeInput, Listed]{
 	items := []Info{}
 	for _, owner := range slices.Compact([]urn.ID{contract.OrgOfCall(v), ""}) {
 		for c := range listed.Under(v, string(owner), in.Type) {
-			items = append(items, Info{Constraint: *c, ObjectIDs: slices.DeleteFunc(slices.Clone(c.Duplicates), func(id urn.ID) bool { return !c.shows(v, id) })})
+			isHidden := func(id urn.ID) bool { return !c.shows(v, id) }
+			info := Info{Constraint: *c, ObjectIDs: slices.DeleteFunc(slices.Clone(c.Duplicates), isHidden)}
+			if in.Findings {
+				info.SetFindings(state.Wired[Wiring](v.Now).Findings(v, c))
+			}
+
+			items = append(items, info)
 		}
 	}
 	return Listed{items}, nil

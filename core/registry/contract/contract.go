@@ -52,6 +52,7 @@ type Contract struct {
 	// Digest is the SHA-256 of Schema, by which nodes find its compiled form.
 	Digest  [sha256.Size]byte `cbor:"8,keyasint" json:"-"`
 	Warning string            `cbor:"-" json:"warning,omitempty" doc:"in the reply of contract.set: a likely mistake"`
+	op.Examined
 }
 
 // Content is the part of a contract that a rollback restores.

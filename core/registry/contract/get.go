@@ -11,6 +11,8 @@ import (
 type GetInput struct {
 	Type    string `json:"type" op:"path,compared=object_type,min=1,max=128" doc:"the object type"`
 	Version uint64 `json:"version,omitempty" op:"query,min=1" doc:"the version; by default the newest"`
+
+	Findings bool `json:"findings,omitempty" op:"query,schema=2" doc:"add the reasons why the contract has less effect than it appears to have"`
 }
 
 // ContractVersion is a version of a contract, with its differences from the one before.
@@ -29,6 +31,7 @@ type PropertyChanges struct {
 // Get returns a version of a contract.
 var Get = op.NewQuery(Ops, op.Spec[GetInput, ContractVersion]{
 	Name:    "get",
+	Schema:  2,
 	Summary: "Show the contract of a type, or one of its earlier versions.",
 	Route:   "GET /v1/contracts/{type}",
 	Access:  Readable("read"),
@@ -48,7 +51,7 @@ var Get = op.NewQuery(Ops, op.Spec[GetInput, ContractVersion]{
 	}
 	before := state.OrZero(versions.Find(v, c.ID, c.Version-1)).Schema
 	op.TurnOf(v).Use(canon.ParsedSize(before) + canon.ParsedSize(c.Schema))
-	return ContractVersion{*c, changes(before, c.Schema)}, nil
+	return ContractVersion{c.shown(v, in.Findings), changes(before, c.Schema)}, nil
 })
 
 func changes(before, after op.Value) PropertyChanges {

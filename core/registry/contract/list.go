@@ -21,11 +21,14 @@ type ListInput struct {
 	Type   string `json:"type,omitempty" op:"query,compared=object_type,max=128" doc:"only the contracts of this type"`
 	Status string `json:"status,omitempty" op:"query,enum=active|archived" doc:"only the contracts with this status; default: active"`
 	op.Paging
+
+	Findings bool `json:"findings,omitempty" op:"query,schema=2" doc:"add the reasons why a contract has less effect than it appears to have; a page then has at most 20 items"`
 }
 
 // List lists contracts by type: first for the cluster, then for the organization of the call.
 var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Contract]]{
 	Name:    "list",
+	Schema:  2,
 	Summary: "List the contracts of the cluster, and of the organization that the call names.",
 	Route:   "GET /v1/contracts",
 	Access:  Readable("list"),
@@ -42,10 +45,15 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Contract]]{
 	for _, org := range orgs[first:] {
 		for c := range in.rows(v, org, after) {
 			position := op.Cursor(string(org) + ":" + c.Type)
-			if !page.Add(*c, c.Status == cmp.Or(in.Status, Active), position) {
+			if !page.Add(c.shown(v, in.Findings), c.Status == cmp.Or(in.Status, Active), position) {
 				return page.Page(), nil
 			}
+
 			size += len(c.Schema)
+			if in.Findings {
+				size += examinedBytes
+			}
+
 			if size > pageBytes {
 				return op.NewPage(page.Page().Items, position), nil
 			}

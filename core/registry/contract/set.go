@@ -30,6 +30,8 @@ type SetInput struct {
 
 	FieldOrder   []string `json:"field_order,omitzero" op:"max=1000,schema=4,since=12" doc:"the order of the fields in tables and forms, as paths such as data.title; by default an unchanged schema keeps its order, and another one has the order in which its properties are written"`
 	WrittenOrder []string `json:"written_order,omitempty" op:"prepared,schema=4,since=12" doc:"the paths of the properties in the order of the request"`
+
+	op.Strictness
 }
 
 // Set creates a contract or appends a version.
