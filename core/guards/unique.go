@@ -83,7 +83,7 @@ func ofMembersObjects(v *op.View, org urn.ID, noun string) []finding {
 	}
 
 	return []finding{{
-		Code: "org-not-owning",
+		Code: "owns-objects-off",
 		Detail: "owns_objects is off, so objects that members create without naming the organization are personal, " +
 			"and the " + noun + " does not cover them",
 		Fix: "turn it on with org.update",
