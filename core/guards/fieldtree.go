@@ -56,7 +56,16 @@ func (b *searchBudget) isSpent() bool { return b.spent > searchSteps }
 
 // closest is closestName within the budget.
 func (b *searchBudget) closest(name string, candidates []string) (string, bool) {
-	if !b.spend(len(candidates) * (1 + len(name)/8)) {
+	if b.isSpent() {
+		return "", false
+	}
+
+	steps := len(candidates) * (1 + len(name)/8)
+	for _, candidate := range candidates {
+		steps += len(candidate) / 16
+	}
+
+	if !b.spend(steps) {
 		return "", false
 	}
 

@@ -135,7 +135,13 @@ func (x *schemaSearch) visitKeyword(held subschema, keyword schemaKeyword, value
 		x.checkRequired(held, value.node)
 	case "properties":
 		x.checkProperties(held)
-	case "not", "oneOf", "contains", "dependencies":
+		if slices.Contains([]string{"if", "then", "else"}, s.token) {
+			x.checkConditional(held, value.node)
+		}
+	case "dependencies", "dependentRequired", "dependentSchemas":
+		x.refuses = true
+		x.checkConditional(held, value.node)
+	case "not", "oneOf", "contains":
 		x.refuses = true
 	default:
 		x.refuses = x.refuses || keyword.holds == 0

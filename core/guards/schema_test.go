@@ -72,6 +72,8 @@ func TestMistakesInSchemas(t *testing.T) {
 
 		{`{"properties":{"data.n":{"type":"string"}}}`, "property-unmatched /schema/properties/data.n"},
 		{`{"properties":{"data":` + withField(`{}`) + `}}`, "property-unmatched /schema/properties/data"},
+		{`{"properties":{"card":{}},"dependentRequired":{"Card":["cvv"]}}`, "property-unmatched /schema/dependentRequired"},
+		{`{"properties":{"sum":{}},"if":{},"then":{"properties":{"Sum":false}}}`, "property-unmatched /schema/then"},
 		{`{"$defs":{"Invoice":{"required":["n"]}}}`, "schema-accepts-all /schema"},
 		{`{"type":"object","properties":{"n":{}},"required":[]}`, "schema-accepts-all /schema"},
 	}

@@ -127,3 +127,35 @@ func (x *schemaSearch) checkProperties(held subschema) {
 		}
 	}
 }
+
+// checkConditional reports the fields in a condition that are not among the properties of their object, but are similar
+// to one. held is an object whose names are fields.
+func (x *schemaSearch) checkConditional(held subschema, value *fieldNode) {
+	object := value.schemas[0]
+	if object.reference() != "" && !object.has("properties") {
+		object, _ = object.target()
+	}
+
+	properties := object.get("properties")
+	if properties.value == nil || !x.budget.spend(len(properties.value.Members)) {
+		return
+	}
+
+	var candidates []string
+	for _, m := range properties.value.Members {
+		if !held.has(m.Name) {
+			candidates = append(candidates, m.Name)
+		}
+	}
+
+	for _, field := range held.children() {
+		if properties.has(field.token) {
+			continue
+		}
+
+		if meant, ok := x.budget.closest(field.token, candidates); ok {
+			detail := fmt.Sprintf("%s names %.80q, which is not one of the properties", held.pointer(), field.token)
+			x.report("property-unmatched", field, detail, fmt.Sprintf("write %.80q", meant))
+		}
+	}
+}
