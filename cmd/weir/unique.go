@@ -25,13 +25,22 @@ func newCreateUnique(target *remote.Target) *cobra.Command {
 		if err := op.Unmarshal(raw, &info); err != nil {
 			return fmt.Errorf("read the response: %w", err)
 		}
-		warning := info.Warning
+
+		created := info
 		if !noWait {
 			if info, err = awaitBuild(c, target, info); err != nil {
 				return fmt.Errorf("the constraint was created, but its status is unknown; see weir unique list: %w", err)
 			}
 		}
-		info.Warning = warning
+
+		// The findings were printed as warnings, and they include the field warning.
+		info.Warning = created.Warning
+		info.Examined = created.Examined
+		if target.Output.ForPeople() && created.Findings != nil {
+			info.Warning = ""
+			info.Findings = nil
+		}
+
 		if info.Status != unique.Failed || !target.Output.ForPeople() {
 			err = target.Print(c, info)
 		}

@@ -146,6 +146,8 @@ func (v *verb) once(ctx context.Context, c *cobra.Command, runner op.Runner, cal
 	v.warnOfSaved(records, call, reply)
 	if v.op.Kind == op.KindCommand {
 		NoteShares(c, reply)
+	} else {
+		warnOfListedIn(c, reply)
 	}
 	if v.op.Paged {
 		warnOfPage(c, reply)
@@ -301,6 +303,9 @@ func (v *verb) pages(ctx context.Context, c *cobra.Command, runner op.Runner, ca
 	if err != nil {
 		return err
 	}
+
+	warnOfListed(c, whole.Items)
+
 	out := map[string]any{"items": whole.Items, "next_cursor": nil, "has_more": false}
 	if whole.Included != nil {
 		out["included"] = whole.Included
