@@ -493,8 +493,8 @@ const (
 	// FreezeStage refuses each command that changes a frozen organization, except declared ones. At earlier levels,
 	// only the handlers that check for it do.
 	FreezeStage Gate = 13
-	// HiddenConditions refuses the condition of object.modify if it names a path that is hidden from the caller. At
-	// earlier levels, it is evaluated on the redacted content.
+	// HiddenConditions records the denial of a condition of object.modify that names a hidden path. At earlier levels,
+	// the receiving node refuses it before the log, and earlier releases evaluate it on the redacted content.
 	HiddenConditions Gate = 13
 	// ImportDeletion records the deletion of an import that is erased. At earlier levels, it is withdrawn as if by the
 	// partner, but no receipt lists that.

@@ -125,8 +125,8 @@ func (in *ModifyInput) charge(tx *op.Tx, size uint64) {
 	}
 }
 
-// checkCondition returns a fault unless the object matches a filter. The basis has the answer also for plain content, because the
-// Unicode tables by which filters compare texts differ between releases.
+// checkCondition returns a fault unless the object matches a filter that names no hidden path. The basis has the answer
+// also for plain content, because the Unicode tables by which filters compare texts differ between releases.
 func (h *Header) checkCondition(tx *op.Tx, filter, data op.Text, mask *redaction.Mask) error {
 	id := h.ID // with the version, it stands for the times and the creator
 	if tx.CreatedID(id) {
@@ -134,25 +134,51 @@ func (h *Header) checkCondition(tx *op.Tx, filter, data op.Text, mask *redaction
 	}
 	name := filter.Subject()
 	question := data.Subject().Question("if", string(name[:]), mask.Encode(), string(id), strconv.FormatUint(h.Version, 10), h.Type, string(h.OwnerID))
-	_, err := tx.Ask(question, func(r *op.Rehearsal) ([]byte, error) {
+	answer, err := tx.Ask(question, func(r *op.Rehearsal) ([]byte, error) {
 		text, err := filter.Open(r)
 		if err != nil {
 			return nil, err
 		}
-		content, err := data.Open(r)
-		if err != nil {
-			return nil, err
-		}
+
 		condition, f := search.ParseCondition(string(text), "/if")
 		if f != nil {
 			return nil, op.Refusal{Fault: f}
 		}
+
+		if condition.IsAffectedBy(mask) {
+			if !feature.HiddenConditions.Enabled(tx) { // earlier releases take any value for a match
+				return nil, op.Refusal{Fault: hiddenPart("if")}
+			}
+			return []byte(hiddenCondition), nil
+		}
+
+		content, err := data.Open(r)
+		if err != nil {
+			return nil, err
+		}
+
 		if !condition.Matches(&search.Document{Property: h.Property, Data: mask.Omit(content)}, op.TurnOf(r.View).Yield) {
 			return nil, op.Refusal{Fault: conditionIsFalse(h.Version, condition.Warning())}
 		}
 		return nil, nil
 	})
+
+	if string(answer) == hiddenCondition {
+		return hiddenPart("if")
+	}
+
 	return err
+}
+
+// hiddenCondition is the answer for a condition that names a hidden path. Unlike a Refusal it enters the log, so the
+// audit trail records the denial.
+const hiddenCondition = "hidden"
+
+// hiddenPart returns the fault for a member of the input that names a hidden path. The log has it, so it must not
+// contain the path.
+func hiddenPart(part string) *fault.Fault {
+	return fault.New(fault.PermissionDenied, "%s names content that is hidden from you; omit these paths", part).
+		At(fault.Item{Pointer: "/" + part, Code: string(fault.PermissionDenied), Detail: "names a hidden path"})
 }
 
 // conditionIsFalse returns the fault for a version that does not match the member if. warning may be empty.
@@ -177,9 +203,8 @@ func modified(data op.Text, parts []op.Text, readMask, writeMask *redaction.Mask
 			return nil, f
 		}
 		for _, mask := range []*redaction.Mask{readMask, writeMask} {
-			if part := e.HiddenPart(mask); part != "" { // the log has this fault, so it must not name the path
-				return nil, fault.New(fault.PermissionDenied, "%s names content that is hidden from you; omit these paths", part).
-					At(fault.Item{Pointer: "/" + part, Code: string(fault.PermissionDenied), Detail: "names a hidden path"})
+			if part := e.HiddenPart(mask); part != "" {
+				return nil, hiddenPart(part)
 			}
 		}
 		changed, f := e.Apply(texts[0])
