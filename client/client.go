@@ -21,6 +21,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -68,6 +69,7 @@ func New(servers []string, token string, options ...Option) (*Client, error) {
 			return nil, err
 		}
 	}
+
 	c := &Client{settings: s, defaults: op.Call{Token: token}, ownIncarnation: new(atomic.Pointer[string]), shared: &shared{http: &http.Client{
 		Transport: s.transport(),
 		// A redirect would send the token to another server.
@@ -80,9 +82,15 @@ func New(servers []string, token string, options ...Option) (*Client, error) {
 		}
 		c.servers = append(c.servers, strings.TrimSuffix(u.String(), "/"))
 	}
+
 	if len(c.servers) == 0 {
 		return nil, errors.New("client: no server was given; pass at least one URL")
 	}
+
+	if s.firstIncarnation != 0 {
+		c.latestIncarnation.Store(new(strconv.FormatUint(s.firstIncarnation, 10)))
+	}
+
 	return c, nil
 }
 

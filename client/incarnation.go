@@ -14,7 +14,12 @@ import (
 
 // dependsOnVersion reports whether a command depends on a version that was read before.
 func dependsOnVersion(call *op.Call) bool {
-	return call.IfMatch != 0 && call.IfMatch != op.MustNotExist || hasVersion(call.Input) ||
+	matches := call.IfMatch != 0 && call.IfMatch != op.MustNotExist
+	if len(call.Tags) > 0 { // a suffix names the last restore itself
+		matches = slices.ContainsFunc(call.Tags, op.Tag.IsBare)
+	}
+
+	return matches || hasVersion(call.Input) ||
 		slices.ContainsFunc(call.Items, func(i op.Item) bool { return hasVersion(i.Input) })
 }
 
@@ -36,6 +41,22 @@ func namesVersion(input canon.Value) bool {
 			return isVersion(m.Value)
 		}
 		return m.Name == "objects" && slices.ContainsFunc(m.Value.Elems, namesVersion)
+	})
+}
+
+// toolNamesVersion is namesVersion for a message of MCP. The input of an operation is in the arguments of the tool, or
+// in their member input or items. Models also send each of these as the text of its JSON.
+func toolNamesVersion(v canon.Value) bool {
+	if v.Kind == canon.String {
+		v, _ = canon.ParseLarge([]byte(v.Text)) // any other text has no members
+	}
+
+	if namesVersion(v) || slices.ContainsFunc(v.Elems, toolNamesVersion) {
+		return true
+	}
+
+	return slices.ContainsFunc(v.Members, func(m canon.Member) bool {
+		return slices.Contains([]string{"params", "arguments", "input", "items"}, m.Name) && toolNamesVersion(m.Value)
 	})
 }
 
@@ -63,8 +84,18 @@ func (c *Client) storeIncarnation(q *request, answer http.Header) {
 	if sent := q.header.Get(wire.HeaderIncarnation); sent != "" && sent != current {
 		c.ownIncarnation.Store(&current)
 		c.latestIncarnation.Store(&current)
+		c.save(current)
 		return
 	}
 	c.ownIncarnation.CompareAndSwap(nil, &current)
-	c.latestIncarnation.CompareAndSwap(nil, &current)
+	if c.latestIncarnation.CompareAndSwap(nil, &current) {
+		c.save(current)
+	}
+}
+
+// save passes an incarnation to the function of KeepIncarnation.
+func (c *Client) save(incarnation string) {
+	if number, err := strconv.ParseUint(incarnation, 10, 64); err == nil && c.saveIncarnation != nil {
+		c.saveIncarnation(number)
+	}
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/transport/wire"
 )
@@ -22,20 +23,30 @@ func (c *Client) MCP(ctx context.Context, header http.Header, message []byte, wr
 	if f != nil {
 		return nil, f
 	}
+
 	q := &request{method: http.MethodPost, target: wire.MCPPath, header: http.Header{}, body: message, command: writes, decode: decodeMCP}
 	maps.Copy(q.header, header)
 	if f := c.headers(q, call); f != nil {
 		return nil, f
 	}
+
+	if known := c.incarnation(); known != nil && writes {
+		if parsed, f := canon.ParseLarge(message); f != nil || toolNamesVersion(parsed) {
+			q.header.Set(wire.HeaderIncarnation, *known)
+		}
+	}
+
 	q.header.Set("Accept", wire.MCPAccept)
 	limited := *c
 	if deadline, ok := ctx.Deadline(); ok && len(c.servers) > 1 {
 		limited.perAttempt = min(c.perAttempt, time.Until(deadline)/3)
 	}
+
 	reply, err := limited.attempt(ctx, q)
 	if err != nil {
 		return nil, err
 	}
+
 	return reply.Output, nil
 }
 

@@ -23,6 +23,9 @@ type settings struct {
 	ownWrites    bool
 	tls          *tls.Config
 	roundTripper http.RoundTripper
+	// firstIncarnation and saveIncarnation are the arguments of KeepIncarnation.
+	firstIncarnation uint64
+	saveIncarnation  func(uint64)
 }
 
 func defaults() settings {
@@ -64,6 +67,17 @@ func AttemptTimeout(d time.Duration) Option {
 func ReadYourWrites() Option {
 	return func(s *settings) error {
 		s.ownWrites = true
+		return nil
+	}
+}
+
+// KeepIncarnation is for a program that keeps versions longer than it runs. known is the incarnation in which it has
+// read them, or 0. The client calls save with the first incarnation that it learns, and after each refusal because of a
+// restore.
+func KeepIncarnation(known uint64, save func(current uint64)) Option {
+	return func(s *settings) error {
+		s.firstIncarnation = known
+		s.saveIncarnation = save
 		return nil
 	}
 }

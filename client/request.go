@@ -15,6 +15,7 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/transport/wire"
 )
 
@@ -87,33 +88,42 @@ func (c *Client) headers(q *request, call *op.Call) *fault.Fault {
 	if len(q.body) > 0 && q.header["Content-Type"] == nil { // a signed request can have its own
 		set("Content-Type", wire.JSONType)
 	}
+
 	token, f := bearer(call.Token)
 	if f != nil {
 		return f
 	}
+
 	id, revision := call.RequestID, call.MinRevision
 	if id == "" {
 		id = wire.NewRequestID()
 	}
+
 	if c.ownWrites {
 		revision = max(revision, c.revision.Load())
 	}
+
 	set(wire.HeaderRequestID, id)
 	if token != "" {
 		set("Authorization", "Bearer "+token)
 	}
+
 	if call.ActAs != "" {
 		set(wire.HeaderActAs, string(call.ActAs))
 	}
+
 	if call.Impersonation != "" {
 		set(wire.HeaderImpersonation, string(call.Impersonation))
 	}
+
 	if c.forwardedFor != "" {
 		set("X-Forwarded-For", c.forwardedFor)
 	}
+
 	if revision > 0 {
 		set(wire.HeaderMinRevision, strconv.FormatUint(revision, 10))
 	}
+
 	wire.SetTrace(q.header, call.Trace)
 	switch call.IfMatch {
 	case 0:
@@ -123,11 +133,13 @@ func (c *Client) headers(q *request, call *op.Call) *fault.Fault {
 		}
 		set("If-None-Match", "*")
 	default:
-		set("If-Match", wire.ETag(call.IfMatch))
+		set("If-Match", ifMatch(call))
 	}
+
 	if known := c.incarnation(); known != nil && q.command && dependsOnVersion(call) {
 		set(wire.HeaderIncarnation, *known)
 	}
+
 	if q.command {
 		key := call.IdempotencyKey
 		if key == "" {
@@ -135,7 +147,25 @@ func (c *Client) headers(q *request, call *op.Call) *fault.Fault {
 		}
 		set(wire.HeaderIdempotencyKey, wire.QuoteKey(key))
 	}
+
 	return checkHeaders(q.header)
+}
+
+// ifMatch returns the value of If-Match for a call with a version.
+func ifMatch(call *op.Call) string {
+	if len(call.Tags) == 0 {
+		return wire.ETag(call.IfMatch)
+	}
+
+	return strings.Join(slicesx.Map(call.Tags, wire.FormatTag), ", ")
+}
+
+// readTag sets the parts of a reply that the header ETag has.
+func readTag(reply *op.Reply, h http.Header) {
+	tag, _ := wire.ParseTag(h.Get("ETag")) // the zero value if there is none
+	reply.Version = tag.Version
+	reply.Restore = tag.Restore
+	reply.View = tag.View
 }
 
 // reading adds the parameters of reads.
@@ -217,6 +247,7 @@ func read(answer *http.Response, body []byte) (*op.Reply, error) {
 		Stale:    answer.Header.Get(wire.HeaderConsistency) == wire.Stale,
 		Exceeded: wire.ParseExcess(answer.Header[wire.HeaderQuotaWarning]),
 	}
+
 	if text := answer.Header.Get(wire.HeaderRevision); text != "" {
 		n, err := strconv.ParseUint(text, 10, 64)
 		if err != nil {
@@ -224,7 +255,8 @@ func read(answer *http.Response, body []byte) (*op.Reply, error) {
 		}
 		reply.Revision = n
 	}
-	reply.Version, _ = wire.ParseETag(answer.Header.Get("ETag"))
+
+	readTag(reply, answer.Header)
 	mediaType, _, _ := strings.Cut(answer.Header.Get("Content-Type"), ";")
 	switch {
 	case len(body) == 0:
@@ -234,5 +266,6 @@ func read(answer *http.Response, body []byte) (*op.Reply, error) {
 		reply.Raw = &op.Raw{ContentType: answer.Header.Get("Content-Type"), Body: body}
 		reply.Raw.Next, _ = strconv.ParseUint(answer.Header.Get(wire.HeaderNext), 10, 64) // 0 if there is none
 	}
+
 	return reply, nil
 }

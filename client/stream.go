@@ -27,6 +27,7 @@ func (c *Client) sendStream(ctx context.Context, server string, q *request) (*op
 	if q.feed {
 		ctx = context.WithoutCancel(ctx) // each read of a feed has its own context
 	}
+
 	ctx, end := context.WithCancelCause(ctx)
 	cancel := func() { end(nil) }
 	defer context.AfterFunc(opening, cancel)()
@@ -35,6 +36,7 @@ func (c *Client) sendStream(ctx context.Context, server string, q *request) (*op
 		cancel()
 		return nil, fmt.Errorf("client: %w: %w", errNotSent, err)
 	}
+
 	r.Header = q.header.Clone()
 	silence := time.AfterFunc(c.perAttempt, func() { end(errStalled) })
 	answer, err := c.http.Do(r) //nolint:bodyclose // the stream closes it
@@ -43,6 +45,7 @@ func (c *Client) sendStream(ctx context.Context, server string, q *request) (*op
 		cancel()
 		return nil, connectionError(err, false)
 	}
+
 	c.storeIncarnation(q, answer.Header) // events, exports and files have versions too
 	s := &stream{body: answer.Body, silence: silence, idle: streamIdleTimeout, cancel: cancel}
 	if answer.StatusCode < 200 || answer.StatusCode > 299 {
@@ -53,17 +56,20 @@ func (c *Client) sendStream(ctx context.Context, server string, q *request) (*op
 		}
 		return nil, wire.ReadProblem(answer.StatusCode, answer.Header, problem)
 	}
+
 	silence.Reset(streamIdleTimeout)
 	reply := &op.Reply{Stream: s}
 	if q.download {
 		s.idle, s.broken = c.perAttempt, func() { c.avoid(server) }
 		reply.Download = describe(answer)
-		reply.Version, _ = wire.ParseETag(answer.Header.Get("ETag"))
+		readTag(reply, answer.Header)
 	}
+
 	if q.feed {
 		s.idle = feedIdleTimeout
 		reply = &op.Reply{Feed: &feed{stream: s, decoder: wire.NewFeedDecoder(s), failed: func() { c.avoid(server) }}}
 	}
+
 	reply.Revision, _ = strconv.ParseUint(answer.Header.Get(wire.HeaderRevision), 10, 64) // the stream contains it, too
 	return reply, nil
 }

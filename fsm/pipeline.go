@@ -69,6 +69,7 @@ func (e *execution) begin(at state.Time, entropy []byte) {
 	c := e.command
 	e.tx = op.NewTx(e.batch.Begin(at, entropy), op.Caller{}, c.Trace, c.IfMatch)
 	e.tx.Catalog, e.tx.Basis, e.tx.Concealed = e.machine.catalog.At(e.tx.Head().Format), c.Basis, c.Concealed
+	e.tx.Views = c.Views
 }
 
 // authenticate sets the caller, as of the position of the command in the log. A single open command may have no principal.

@@ -292,6 +292,7 @@ func (n *Node) serve(listener net.Listener) error {
 		Memory:  n.backend.gateway.Memory,
 		Timeout: c.RequestTimeout, BodyTimeout: c.BodyTimeout, IdleTimeout: c.IdleTimeout, Ops: ops, Tracer: n.tracing.tracer,
 		Term: func() uint64 { return raft.Term() }, Incarnation: func() uint64 { return incarnation(raft.ClusterID()) },
+		RestoreID: gateway.NewInspector(n.backend.gateway).RestoreID,
 	})
 	if err != nil {
 		return err

@@ -64,6 +64,8 @@ type Config struct {
 	// Incarnation returns the incarnation of the cluster: 1, plus one for each restore from a
 	// backup. It returns 0 while the node is not a member. Optional.
 	Incarnation func() uint64
+	// RestoreID returns op.Tag.Restore from the second incarnation on. Without it, tags have the incarnation there.
+	RestoreID func(context.Context) (uint32, error)
 	// Ops is the separate listener for operators. Optional.
 	Ops *rest.Ops
 	// Timeout limits a request; 0 means rest.HandlerTimeout. BodyTimeout limits the reading of
@@ -93,6 +95,7 @@ func NewServer(c Config) (*http.Server, error) {
 	if c.Metrics == nil {
 		c.Metrics = prometheus.NewRegistry()
 	}
+
 	catalog := op.NewCatalog(c.Sets...)
 	var pages *console.Console
 	if c.Console {
@@ -101,6 +104,7 @@ func NewServer(c Config) (*http.Server, error) {
 			return nil, err
 		}
 	}
+
 	var tools rest.MCP
 	if c.Inspector != nil {
 		var err error
@@ -111,15 +115,17 @@ func NewServer(c Config) (*http.Server, error) {
 			return nil, err
 		}
 	}
+
 	handler, err := rest.New(rest.Config{
 		Catalog: catalog, Runner: c.Runner, Logger: c.Logger, Metrics: c.Metrics, Document: document, Version: c.Version,
 		Live: c.Live, Ready: c.Ready, Started: c.Started, Degraded: c.Degraded, Checks: c.Checks, Timeout: c.Timeout, BodyTimeout: c.BodyTimeout, Tracer: c.Tracer, Term: c.Term, Ops: c.Ops, Incarnation: c.Incarnation,
 		Origins: c.Origins, Proxies: c.Proxies, StrictTransport: c.StrictTransport, Console: pages, MCP: tools, APIURL: c.APIURL,
-		Memory: c.Memory,
+		Memory: c.Memory, RestoreID: c.RestoreID,
 	})
 	if err != nil {
 		return nil, err
 	}
+
 	return &http.Server{
 		Handler:           handler,
 		ReadHeaderTimeout: headerTimeout,

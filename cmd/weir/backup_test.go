@@ -70,6 +70,7 @@ func TestBackups(t *testing.T) {
 	}
 	again.ok("object", "update", note, "--data", `{"n":5}`)
 	stale.checkRestored(t, r.URL)
+	checkRestoredTag(t, again, r.URL, d.token(t), note)
 	early.env[0], late.env[0] = "WEIR_SERVER="+r.URL, "WEIR_SERVER="+r.URL
 	early.ok("object", "list")
 	if res := late.run("", "object", "list"); res.status == 0 || !strings.Contains(res.err, "api-key-invalid") {

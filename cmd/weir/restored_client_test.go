@@ -5,6 +5,7 @@ package main
 import (
 	"net/http"
 	"net/url"
+	"strings"
 	"testing"
 	"time"
 
@@ -17,6 +18,7 @@ import (
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/tests/loopback"
 	"github.com/weir-store/weir/tests/loopback/weirclient"
+	"github.com/weir-store/weir/transport/wire"
 )
 
 // currentServer sends requests to wherever the store is now, as a name in DNS does.
@@ -93,4 +95,29 @@ func (b *staleClient) checkRestored(t *testing.T, url string) {
 	if len(got) != 3 || got[0].Gap == nil || got[0].Gap.Reason != "restored" || got[1].Item.Version != now.Version || got[2].Item.Version != now.Version+1 {
 		t.Errorf("got %+v, want a gap and the two updates after the restore", got)
 	}
+}
+
+// checkRestoredTag changes a note in a restored store with the tag that a get returns.
+func checkRestoredTag(t *testing.T, admin *program, url, token, note string) {
+	t.Helper()
+	c, err := weirclient.New([]string{url}, token)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+
+	input := op.JSON(`{"id":"` + note + `"}`)
+	reply, err := c.Run(t.Context(), &op.Call{Op: objects.Get.Name, Operation: objects.Get.Operation, Input: input})
+	if err != nil || reply.Restore == 0 {
+		t.Fatalf("object.get returned %+v and %v, want a tag that names the restore", reply, err)
+	}
+
+	other := reply.Tag()
+	other.Restore++
+	refused := admin.run("", "object", "patch", note, "--patch", "{}", "--if-match", wire.FormatTag(other))
+	if !strings.Contains(refused.err, "restored from a backup") {
+		t.Errorf("weir object patch with the tag of another restore: got %+v, want a refusal", refused)
+	}
+
+	admin.ok("object", "patch", note, "--patch", "{}", "--if-match", wire.FormatTag(reply.Tag()))
 }

@@ -41,14 +41,17 @@ func newRoot(args ...string) *cobra.Command {
 			"See it work: weir tour. Start a development node: weir dev --data DIR.",
 		SilenceUsage: true, SilenceErrors: true, Args: noArguments, RunE: showHelp, Version: versionText(),
 	}
+
 	root.SetVersionTemplate("weir {{.Version}}\n")
 	root.SetFlagErrorFunc(flagError)
-	target := remote.New(core.Sets(), new(remote.Pool).Dial)
+	pool := &remote.Pool{Incarnations: remote.DefaultContexts().IncarnationDir()}
+	target := remote.New(core.Sets(), pool.Dial)
 	groups := commandGroups(target)
 	addNouns(root, neededSets(args, groups), target)
 	for _, g := range groups {
 		addToGroup(root, g.name, g.commands...)
 	}
+
 	root.SetHelpCommandGroupID("Reference")
 	root.SetCompletionCommandGroupID("Client")
 	root.InitDefaultHelpCmd()

@@ -69,17 +69,21 @@ func modify(tx *op.Tx, in ModifyInput) (Object, error) {
 	if err != nil {
 		return Object{}, err
 	}
+
 	if err := requireRead(tx, in.ID); err != nil {
 		return Object{}, err
 	}
-	if f := tx.CheckVersion(h.Version, in.Version); f != nil {
+
+	if f := h.checkVersion(tx, in.Version); f != nil {
 		return Object{}, f
 	}
+
 	if len(in.Set) > 0 && in.If == "" { // only such a call can overwrite a change that its caller has not seen
 		if f := h.checkStated(tx, in.Version); f != nil {
 			return Object{}, f
 		}
 	}
+
 	newest := current(tx, h)
 	in.charge(tx, newest.Size)
 	data, readMask := newest.UnmaskedText(tx), tx.View().Mask(in.ID)
@@ -88,20 +92,24 @@ func modify(tx *op.Tx, in ModifyInput) (Object, error) {
 			return Object{}, err
 		}
 	}
+
 	c := changeOf(h, change.Request, change.Update)
 	c.reason = reasonOf(tx, in.Reason, "")
 	parts := []op.Text{tx.TextOf(in.Set), tx.TextOf(in.Add), tx.TextOf(in.Insert), tx.TextOf(in.Remove)}
 	if c.Content, err = modified(data, parts, readMask, tx.View().MaskFor("update", in.ID)); err != nil {
 		return Object{}, err
 	}
+
 	named, err := namedPaths(parts)
 	if err != nil {
 		return Object{}, err
 	}
+
 	c.Patch = &named
 	if err := commit(tx, c); err != nil {
 		return Object{}, err
 	}
+
 	return c.output(tx), nil
 }
 
@@ -202,19 +210,23 @@ func modified(data op.Text, parts []op.Text, readMask, writeMask *redaction.Mask
 		if f != nil {
 			return nil, f
 		}
+
 		for _, mask := range []*redaction.Mask{readMask, writeMask} {
 			if part := e.HiddenPart(mask); part != "" {
 				return nil, hiddenPart(part)
 			}
 		}
+
 		changed, f := e.Apply(texts[0])
 		if f != nil {
 			return nil, f
 		}
+
 		err := checkLimits(changed)
 		if err != nil && readMask != nil { // the details depend on hidden content
 			return nil, tooLargeWithHidden()
 		}
+
 		return changed, err
 	}, append([]op.Text{data}, parts...)...)
 }

@@ -142,7 +142,7 @@ var Delete = op.NewCommand(Ops, op.Spec[DeleteInput, op.Nothing]{
 	if !ok {
 		return op.Nothing{}, op.NotFound()
 	}
-	if f := tx.CheckVersion(h.Version, in.Version); f != nil {
+	if f := h.checkVersion(tx, in.Version); f != nil {
 		return op.Nothing{}, f
 	}
 	if h.Lifecycle == Tombstoned {
@@ -198,7 +198,7 @@ var Restore = op.NewCommand(Ops, op.Spec[RestoreInput, Object]{
 		return Object{}, fault.New(fault.IsolationViolation, "the object is not deleted, so it cannot be restored")
 	}
 
-	if f := tx.CheckVersion(h.Version, in.Version); f != nil {
+	if f := h.checkVersion(tx, in.Version); f != nil {
 		return Object{}, f
 	}
 

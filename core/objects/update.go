@@ -39,22 +39,27 @@ func update(tx *op.Tx, in UpdateInput, patch func(newest *Version) (op.Text, err
 	if err != nil {
 		return Object{}, err
 	}
+
 	if tx.Caller.Agent != nil { // the response has the content, which a rule may hide from agents
 		if err := tx.RequireLevel("read", op.Read, op.Object(in.ID)); err != nil {
 			return Object{}, err
 		}
 	}
+
 	if patch == nil {
 		if err := tx.View().RequireUnredacted("update", in.ID); err != nil {
 			return Object{}, err
 		}
 	}
-	if f := tx.CheckVersion(h.Version, in.Version); f != nil {
+
+	if f := h.checkVersion(tx, in.Version); f != nil {
 		return Object{}, f
 	}
+
 	if f := h.checkStated(tx, in.Version); f != nil {
 		return Object{}, f
 	}
+
 	c := changeOf(h, change.Request, change.Update)
 	c.Content, c.reason = tx.TextOf(in.Data), reasonOf(tx, in.Reason, "")
 	if patch != nil {
@@ -64,9 +69,11 @@ func update(tx *op.Tx, in UpdateInput, patch func(newest *Version) (op.Text, err
 		}
 		c.Patch, c.Content = new(c.Content), content
 	}
+
 	if err := commit(tx, c); err != nil {
 		return Object{}, err
 	}
+
 	return c.output(tx), nil
 }
 

@@ -172,6 +172,8 @@ type Tx struct {
 	OmitsContent bool
 	// Promoted are the objects that the running operation takes out of their environment together, so that they can refer to each other.
 	Promoted []urn.ID
+	// Views are Call.Views from feature.ViewTags.
+	Views []TagView
 	// ifMatch is the version in the caller's If-Match header; 0 if absent.
 	ifMatch   uint64
 	operation string
@@ -380,6 +382,8 @@ type Call struct {
 	// but not nil accepts any version. The idempotency key is bound to this list, because IfMatch
 	// may differ when the call is repeated.
 	Admitted []uint64
+	// Tags are the tags of the precondition, unless all of them are bare. Expect sets them.
+	Tags []Tag
 	// At selects an earlier state by revision or RFC 3339 time.
 	At string
 	// MinRevision delays a read until the node has reached this revision.
@@ -466,6 +470,9 @@ type Reply struct {
 	Revision uint64
 	// Version is the version of the object in Output, for the ETag header; 0 if it has none.
 	Version uint64
+	// View and Restore are the other parts of the Tag. Only the HTTP server and its client set Restore.
+	View    TagView
+	Restore uint32
 	// Replayed reports that the command had already run with the same idempotency key.
 	Replayed bool
 	// Created reports that a PUT created the target.

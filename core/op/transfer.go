@@ -165,6 +165,7 @@ const (
 type Content struct {
 	Download
 	Version uint64
+	View    TagView
 	Key     [32]byte
 	Parts   []BodyPart
 	// Tail follows the parts. With one, the gateway computes Size and SHA256.
@@ -175,6 +176,9 @@ type Content struct {
 
 // ETagVersion returns the version for the ETag header.
 func (c *Content) ETagVersion() uint64 { return c.Version }
+
+// ETagView implements Viewed.
+func (c *Content) ETagView(*View) TagView { return c.View }
 
 // Located is an output with a path on this cluster. The gateway replaces it by the result of Below for Call.BaseURL.
 type Located interface{ Below(baseURL string) any }

@@ -1,6 +1,8 @@
 package entry
 
 import (
+	"math"
+
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -13,7 +15,7 @@ import (
 func (c *Command) size() int {
 	n := 256 + len(c.Actor) + len(c.Credential) + len(c.Impersonator) + len(c.OnBehalfOf) + len(c.RequestID) + len(c.Entropy) +
 		len(c.Trace.ScopeID) + len(c.Trace.EnvironmentID) + len(c.Trace.ParentID) + len(c.Trace.Client) + len(c.Trace.OrgID) + len(c.Impersonation) +
-		len(c.Queue) + len(c.CausedBy)
+		len(c.Queue) + len(c.CausedBy) + 16*len(c.Views)
 	if c.Idempotency != nil {
 		n += len(c.Idempotency.Sealed)
 	}
@@ -34,6 +36,7 @@ func (c *Command) append(b []byte) []byte {
 			w.Text(number, string(id))
 		}
 	}
+
 	c.appendItems(&w)
 	w.Text(2, string(c.Actor))
 	id(3, c.Credential)
@@ -44,15 +47,19 @@ func (c *Command) append(b []byte) []byte {
 		w.Field(7)
 		w.Encoded = c.Idempotency.append(w.Encoded)
 	}
+
 	if c.Time != 0 {
 		w.Time(8, c.Time)
 	}
+
 	if len(c.Entropy) > 0 {
 		w.Bytes(9, c.Entropy)
 	}
+
 	if c.IfMatch != 0 {
 		w.Uint(10, c.IfMatch)
 	}
+
 	w.Field(11)
 	trace := state.NewMemberWriter(w.Encoded)
 	for i, text := range [...]string{string(c.Trace.ScopeID), string(c.Trace.EnvironmentID), string(c.Trace.ParentID), c.Trace.Client, string(c.Trace.OrgID)} {
@@ -60,27 +67,51 @@ func (c *Command) append(b []byte) []byte {
 			trace.Text(uint64(i+1), text)
 		}
 	}
+
 	w.Encoded = trace.Encoded
 	if c.Batch {
 		w.True(12)
 	}
+
 	if c.Rotation != 0 {
 		w.Uint(13, c.Rotation)
 	}
+
 	id(14, c.Impersonation)
 	if c.Unscanned != 0 {
 		w.Uint(15, c.Unscanned)
 	}
+
 	c.appendBasis(&w)
 	if c.Concealed {
 		w.True(17)
 	}
+
 	if c.ByFileLink {
 		w.True(18)
 	}
+
+	c.appendViews(&w)
 	id(129, urn.ID(c.Queue))
 	id(130, c.CausedBy)
 	return w.Encoded
+}
+
+func (c *Command) appendViews(w *state.MemberWriter) {
+	if len(c.Views) == 0 {
+		return
+	}
+
+	w.Array(19, len(c.Views))
+	for _, view := range c.Views {
+		members := state.NewMemberWriter(w.Encoded)
+		for i, digest := range [...]uint32{view.Draft, view.Mask} {
+			if digest != 0 {
+				members.Uint(uint64(i+1), uint64(digest))
+			}
+		}
+		w.Encoded = members.Encoded
+	}
 }
 
 func (c *Command) appendBasis(w *state.MemberWriter) {
@@ -197,6 +228,11 @@ func (c *Command) readLater(number uint64, r *state.MemberReader) {
 		c.Concealed = r.True()
 	case 18:
 		c.ByFileLink = r.True()
+	case 19:
+		c.Views = make([]op.TagView, r.Array())
+		for i := range c.Views {
+			readView(r, &c.Views[i])
+		}
 	case 129:
 		c.Queue = r.Text()
 	case 130:
@@ -204,6 +240,21 @@ func (c *Command) readLater(number uint64, r *state.MemberReader) {
 	default:
 		r.Fail()
 	}
+}
+
+func readView(r *state.MemberReader, view *op.TagView) {
+	r.Fields(func(number uint64) {
+		switch digest := r.Uint(); {
+		case digest > math.MaxUint32:
+			r.Fail()
+		case number == 1:
+			view.Draft = uint32(digest)
+		case number == 2:
+			view.Mask = uint32(digest)
+		default:
+			r.Fail()
+		}
+	})
 }
 
 func readAnswer(r *state.MemberReader, a *op.Answer) {

@@ -60,6 +60,8 @@ type Command struct {
 	Concealed bool `cbor:"17,keyasint,omitempty"`
 	// ByFileLink reports that the bearer of the actor's file link sent the command. It needs feature level 12.
 	ByFileLink bool `cbor:"18,keyasint,omitempty"`
+	// Views are the views in which IfMatch is accepted; empty for any. They need feature.ViewTags.
+	Views []op.TagView `cbor:"19,keyasint,omitempty"`
 	// Queue and CausedBy select the tenant of the command in place of Actor. Queue names a queue, such as the one of
 	// a network. CausedBy is the principal for which the cluster acts. Neither enters the log, and earlier releases skip them.
 	Queue    string `cbor:"129,keyasint,omitempty"`

@@ -25,6 +25,7 @@ type CachedQuery struct {
 type CachedAnswer struct {
 	Output  op.JSON
 	Version uint64
+	View    op.TagView
 	Records []op.Record
 }
 
@@ -69,6 +70,7 @@ func (k CachedQuery) Answer(rows state.View, now state.Time, sealer op.Sealer) *
 	a.Output = bytes.Clone(encoded) // without the spare capacity
 	if versioned, ok := out.(interface{ ETagVersion() uint64 }); ok {
 		a.Version = versioned.ETagVersion()
+		a.View = op.TagViewOf(&v, out)
 	}
 	return a
 }

@@ -17,6 +17,7 @@ import (
 	"cmp"
 	"context"
 	"maps"
+	"sync/atomic"
 
 	"github.com/weir-store/weir/core/auth"
 	"github.com/weir-store/weir/core/events/inbox"
@@ -66,6 +67,8 @@ type Gateway struct {
 	wrongSecrets  *wrongSecrets
 	refusals      *refusalLog
 	internal      *internalRunner
+	// restoreID caches Inspector.RestoreID.
+	restoreID atomic.Uint32
 }
 
 // New returns a Gateway. Close ends its background work.

@@ -104,29 +104,37 @@ func (r *queryRunner) run(ctx context.Context, s *openState, q *query) (*op.Repl
 	if err != nil {
 		return nil, err
 	}
+
 	if q.call.Count {
 		if result.out, err = r.count(ctx, s, q, result.out); err != nil {
 			return nil, err
 		}
 	}
+
 	if content, isDownload := result.out.(*op.Content); isDownload {
 		if err := transfer.UseMemory(memory.Of(q.call), content); err != nil {
 			return nil, err
 		}
 	}
+
 	setRepeatable(q.call, false) // the reads are recorded once
 	if err := r.record(ctx, q, &result); err != nil {
 		return nil, err
 	}
+
 	reply := &op.Reply{Revision: result.revision, Stale: q.call.Stale}
 	if cached, ok := result.out.(*CachedAnswer); ok {
 		reply.Version = cached.Version
+		reply.View = cached.View
 		reply.Output, err = op.Unseal(q.operation, cached.Output, r.environment.unseal)
 		return reply, err
 	}
+
 	if v, ok := result.out.(interface{ ETagVersion() uint64 }); ok {
 		reply.Version = v.ETagVersion()
+		reply.View = result.view
 	}
+
 	switch out := result.out.(type) {
 	case *op.Content:
 		reply.Download = &out.Download
@@ -135,18 +143,22 @@ func (r *queryRunner) run(ctx context.Context, s *openState, q *query) (*op.Repl
 	case op.Located:
 		result.out = out.Below(q.call.BaseURL)
 	}
+
 	out, err := r.sealCursor(s, q, result.out)
 	if err != nil {
 		return nil, err
 	}
+
 	if raw, ok := out.(op.Raw); ok {
 		reply.Raw = &raw
 		return reply, nil
 	}
+
 	raw, err := op.Marshal(out)
 	if err != nil {
 		return nil, err
 	}
+
 	reply.Output, err = op.Unseal(q.operation, raw, r.environment.unseal)
 	return reply, err
 }
@@ -170,6 +182,7 @@ func (r *queryRunner) record(ctx context.Context, q *query, result *queryResult)
 // committed before the reply, ordinary ones soon after.
 type queryResult struct {
 	out      any
+	view     op.TagView
 	revision uint64
 	strict   []op.Record
 	ordinary []*op.Record
@@ -192,49 +205,63 @@ func (r *queryRunner) answer(ctx context.Context, s *openState, q *query, in any
 		defer past.Close()
 		v.View, v.At = state.NewPastView(past, s.view), at
 	}
+
 	result.revision = v.Revision()
 	if f := audit.CheckParentTrace(&v, q.call.Trace.ParentID); f != nil {
 		return result, f
 	}
+
 	if f := system.CheckMaintenance(v.Now, o, &v.Caller, v.Time); f != nil {
 		return result, f
 	}
+
 	authorizing := v
 	authorizing.AllReasons = reads.HasScopePolicies(v.Now)
 	decision := op.Authorize(o, authorizing, in)
 	if f := decision.Fault(o.Need); f != nil {
 		return result, r.deny(s, q, op.TargetOf(o, in), decision, f)
 	}
+
 	if o.Prepares {
 		turn.Pause() // Prepare may wait for the network
 		if in, _, err = r.environment.prepare(ctx, q.call, &q.caller, o, in); err != nil {
 			return result, err
 		}
 	}
+
 	if o.Cost > 1 { // it may compute for long before it reads a row
 		turn.Yield()
 	}
+
 	var records []op.Record
 	if cached := cachedAnswer(v, q, in); cached != nil {
 		turn.Use(len(cached.Output)) // the cache may drop it before the client has it
 		result.out, records = cached, cached.Records
 	} else {
-		result.out, err = o.Answer(op.NewView(v, &records), in)
+		handlerView := op.NewView(v, &records)
+		if result.out, err = o.Answer(handlerView, in); err == nil {
+			result.view = op.TagViewOf(handlerView, result.out)
+		}
 	}
+
 	if err == nil && v.Past() {
 		err = personal.CheckPast(v.Now, op.IDInPath(o, in))
 	}
+
 	if err == nil && len(records) == 0 && q.caller.OnBehalfOf() != "" {
 		records = []op.Record{impersonatedRead(o, in)}
 	}
+
 	if q.caller.ID != op.Visitor { // the decision has kept it from everything whose reads are strict
 		result.addRecords(&v, records, decision)
 	}
+
 	if denied, ok := errors.AsType[*op.AccessDenied](err); ok {
 		err = r.deny(s, q, denied.Target, &denied.Decision, err)
 	} else if f, ok := fault.Of(err); ok && f.Code == fault.PermissionDenied {
 		err = r.deny(s, q, op.TargetOf(o, in), &op.Decision{Visible: true}, err)
 	}
+
 	return result, err
 }
 

@@ -39,6 +39,7 @@ func (b *replyBuilder) reply(ctx context.Context, call *op.Call, c *command, out
 	if err != nil {
 		return nil, err
 	}
+
 	reply := &op.Reply{Revision: out.Revision, Replayed: out.Replayed, Exceeded: out.Exceeded}
 	switch {
 	case c.entry.Batch:
@@ -55,13 +56,17 @@ func (b *replyBuilder) reply(ctx context.Context, call *op.Call, c *command, out
 			}
 		}
 	}
+
 	if err != nil {
 		return nil, err
 	}
+
 	reply.Created = b.created(ctx, call, c.ops[0], reply)
+	reply.View = b.tagView(ctx, call, c, reply)
 	if etag := canon.Peek(reply.Output, "etag"); reply.Version > 0 && etag != nil { // the ETag of a file differs from its version
 		reply.Version, err = strconv.ParseUint(string(etag), 10, 64)
 	}
+
 	return reply, err
 }
 

@@ -80,6 +80,10 @@ func (v *validator) command(ctx context.Context, call *op.Call, caller op.Caller
 		c.entry.Impersonation = caller.Impersonation.ID
 	}
 
+	if views := call.Views(); views != nil && v.available.states.enabled(ctx, feature.ViewTags) {
+		c.entry.Views = views
+	}
+
 	c.entry.ByFileLink = caller.ByFileLink && v.available.states.enabled(ctx, feature.PublicBudgets)
 	search := v.leaks.begin(ctx, call, &caller, v.repeats)
 	c.unscanned = search.unscanned

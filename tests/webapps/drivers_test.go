@@ -150,12 +150,14 @@ func (d *goDriver) run(ctx context.Context, in *call) (op.JSON, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	id := in.Client.ID
 	for _, step := range in.Derive {
 		id += " " + step[0] + " " + step[1]
 		kept, _ := d.clients.LoadOrStore(id, derive(c, step[0], step[1]))
 		c = kept.(*client.Client)
 	}
+
 	if in.Op == "rewrite" {
 		read, err := objects.Get.Call(ctx, c, objects.GetInput{ID: urn.ID(in.Input["id"].(string))})
 		if err == nil {
@@ -163,12 +165,15 @@ func (d *goDriver) run(ctx context.Context, in *call) (op.JSON, error) {
 		}
 		return nil, err
 	}
+
 	call := &op.Call{IdempotencyKey: in.IdempotencyKey}
-	call.IfMatch, _ = wire.ParseETag(in.IfMatch)
+	tag, _ := wire.ParseTag(in.IfMatch)
+	call.Expect(tag)
 	if content, ok := in.Input["content"].(string); ok && in.Op == "file.put" {
 		call.Body, call.BodySize = strings.NewReader(content), int64(len(content))
 		delete(in.Input, "content")
 	}
+
 	if in.Op == "batch" {
 		for _, item := range in.Input["operations"].([]any) {
 			call.Items = append(call.Items, op.Item{Op: item.(object)["op"].(string), Input: encode(item.(object)["input"])})
@@ -177,10 +182,12 @@ func (d *goDriver) run(ctx context.Context, in *call) (op.JSON, error) {
 		call.Op, call.Input = in.Op, encode(in.Input)
 		call.Operation, _ = catalog.Lookup(in.Op)
 	}
+
 	reply, err := c.Run(ctx, call)
 	if err != nil {
 		return nil, err
 	}
+
 	return reply.Output, nil
 }
 

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/transport/wire"
 )
 
@@ -25,11 +26,12 @@ func elements(lines ...string) (all []string) {
 	return all
 }
 
-// matches reports whether the lines of If-Match admit a version. A weak tag admits none.
-func matches(lines []string, version uint64) bool {
+// matches reports whether the lines of If-Match admit the current tag. A bare tag matches by its version, and a weak
+// one never does.
+func matches(lines []string, current op.Tag) bool {
 	tags := elements(lines...)
 	for _, tag := range tags {
-		if tag == "*" || tag == wire.ETag(version) {
+		if tag == "*" || tag == wire.ETag(current.Version) || tag == wire.FormatTag(current) {
 			return true
 		}
 	}
@@ -39,18 +41,21 @@ func matches(lines []string, version uint64) bool {
 // requestedRanges returns a value of Range with only those ranges of a request that are within the file, or "" to send the whole file.
 // ok is false if a range is invalid, or if all are outside of the file. http.ServeContent alone would refuse other units and large numbers,
 // apply ranges to HEAD, and send an empty suffix.
-func requestedRanges(r *http.Request, version uint64, size int64) (value string, ok bool) {
+func requestedRanges(r *http.Request, current op.Tag, size int64) (value string, ok bool) {
 	unit, list, _ := strings.Cut(r.Header.Get("Range"), "=")
 	if r.Method != http.MethodGet || !strings.EqualFold(unit, "bytes") || size == 0 {
 		return "", true
 	}
-	if tag := r.Header.Get("If-Range"); tag != "" && tag != wire.ETag(version) {
+
+	if tag := r.Header.Get("If-Range"); tag != "" && tag != wire.FormatTag(current) {
 		return "", true
 	}
+
 	requested := elements(list)
 	if len(requested) > maxRanges {
 		return "", true
 	}
+
 	var within []string
 	for _, text := range requested {
 		first, last, valid := parseRange(text, size)
@@ -61,6 +66,7 @@ func requestedRanges(r *http.Request, version uint64, size int64) (value string,
 			within = append(within, fmt.Sprintf("%d-%d", first, min(last, size-1)))
 		}
 	}
+
 	return "bytes=" + strings.Join(within, ","), len(within) > 0
 }
 

@@ -29,24 +29,29 @@ func Serve(w http.ResponseWriter, r *http.Request, log *slog.Logger, reply *op.R
 	if !ok {
 		return fault.New(fault.Internal, "the download has no ranges")
 	}
-	w.Header().Set("Etag", wire.ETag(reply.Version))
-	if !matches(r.Header["If-Match"], reply.Version) { // RFC 9110, section 13.2.2, defines the order of the conditions
+
+	w.Header().Set("Etag", wire.FormatTag(reply.Tag()))
+	if !matches(r.Header["If-Match"], reply.Tag()) { // RFC 9110, section 13.2.2, defines the order of the conditions
 		return fault.New(fault.VersionConflict, "the file has another version than the expected one").With("current", reply.Version).Precondition()
 	}
-	if wire.NoneMatch(r.Header["If-None-Match"], reply.Version) {
+
+	if wire.NoneMatch(r.Header["If-None-Match"], reply.Tag()) {
 		maps.Copy(w.Header(), policyHeaders(d, embeddable))
 		w.WriteHeader(http.StatusNotModified)
 		return nil
 	}
-	ranges, ok := requestedRanges(r, reply.Version, d.Size)
+
+	ranges, ok := requestedRanges(r, reply.Tag(), d.Size)
 	if !ok {
 		w.Header().Set("Content-Range", "bytes */"+strconv.FormatInt(d.Size, 10))
 		return fault.New(fault.RangeNotSatisfiable, "the file has %d bytes; send a valid Range within it", d.Size)
 	}
+
 	held := &heldResponse{to: w, header: headersOf(d, embeddable), content: content, ended: d.Ended, exchange: x}
 	if !d.Unbuffered {
 		held.room = op.DownloadBuffer
 	}
+
 	defer held.stopWatching()
 	x.BeginBulk()
 	x.StreamOpened = time.Now()
@@ -60,6 +65,7 @@ func Serve(w http.ResponseWriter, r *http.Request, log *slog.Logger, reply *op.R
 		log.LogAttrs(r.Context(), level, "download failed", slog.String("request_id", x.RequestID), slog.Any("cause", err))
 		panic(http.ErrAbortHandler)
 	}
+
 	return err
 }
 

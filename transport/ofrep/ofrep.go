@@ -58,6 +58,7 @@ func (h *Handler) Answer(w http.ResponseWriter, r *http.Request) error {
 	if len(key) > 128 || !utf8.ValidString(key) { // no flag has this name, and the error must not repeat it
 		key = "?"
 	}
+
 	flags, err := h.evaluate(w, r, key)
 	var out any
 	switch {
@@ -72,19 +73,22 @@ func (h *Handler) Answer(w http.ResponseWriter, r *http.Request) error {
 	default:
 		out = evaluation(flags[0])
 	}
+
 	body, err := op.Marshal(out)
 	if err != nil {
 		return err
 	}
+
 	if key == "" {
 		sum := sha256.Sum256(body) // equal on all nodes
 		version := binary.BigEndian.Uint64(sum[:])>>2 + 1
 		w.Header().Set("Etag", wire.ETag(version))
-		if wire.NoneMatch(r.Header["If-None-Match"], version) {
+		if wire.NoneMatch(r.Header["If-None-Match"], op.Tag{Version: version}) {
 			w.WriteHeader(http.StatusNotModified)
 			return nil
 		}
 	}
+
 	h.Write(w, r, http.StatusOK, wire.JSONType, body)
 	return nil
 }

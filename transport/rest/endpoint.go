@@ -182,36 +182,39 @@ func (e *endpoint) headers(r *http.Request, call *op.Call) (f *fault.Fault) {
 	if f := e.server.identify(r, call); f != nil {
 		return f
 	}
+
 	if values := r.Header["If-Match"]; len(values) > 0 && !e.operation.Download { // download.Serve compares it
 		if !e.operation.Versioned {
 			return fault.New(fault.MalformedRequest, "If-Match does not apply to this operation; omit it").
 				At(fault.Item{Header: "If-Match", Code: "not-versioned", Detail: "the operation has no version to compare"})
 		}
-		versions, f := wire.IfMatch(values)
+		tags, f := wire.IfMatch(values)
 		if f != nil {
 			return f
 		}
 		switch {
-		case len(versions) > 0:
-			call.IfMatch = versions[0]
+		case len(tags) > 0:
+			call.Expect(tags...)
 		case op.Creates(e.operation): // other operations reject missing targets anyway
-			versions, call.IfMatch = []uint64{}, wire.Unmatched
-		}
-		if len(versions) != 1 {
-			call.Admitted = versions
+			call.IfMatch = wire.Unmatched
+			call.Admitted = []uint64{}
 		}
 	}
+
 	if f := e.readIfNoneMatch(r, call); f != nil {
 		return f
 	}
+
 	if e.operation.ETagged && (r.Method == http.MethodGet || r.Method == http.MethodHead) {
 		if f := wire.CheckNoneMatch(r.Header["If-None-Match"]); f != nil {
 			return f
 		}
 	}
+
 	if e.operation.Kind == op.KindCommand {
 		call.IdempotencyKey, f = wire.IdempotencyKey(r.Header[wire.HeaderIdempotencyKey], e.operation.Secret && !e.operation.ShortKeys)
 	}
+
 	return f
 }
 

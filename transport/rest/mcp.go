@@ -42,6 +42,9 @@ func (s *server) answerMCP(w http.ResponseWriter, r *http.Request) error {
 	if !wire.Accepts(r.Header["Accept"], wire.JSONType) {
 		return fault.New(fault.NotAcceptable, "the response is %s; accept this media type", wire.JSONType)
 	}
+	if f := s.incarnation(w, r); f != nil {
+		return f
+	}
 	status, header, body, err := s.MCP.Answer(r, call, func() ([]byte, *fault.Fault) { return middleware.ReadBody(w, r, s.BodyTimeout) })
 	middleware.ExchangeOf(r.Context()).Principal = call.Principal
 	setLimitHeaders(w.Header(), call.Budgets)

@@ -15,26 +15,32 @@ import (
 func (e *endpoint) reply(w http.ResponseWriter, r *http.Request, reply *op.Reply) error {
 	h := w.Header()
 	if reply.Version > 0 {
-		middleware.ExchangeOf(r.Context()).SetHeader(h, "Etag", wire.ETag(reply.Version))
-		if (r.Method == http.MethodGet || r.Method == http.MethodHead) && wire.NoneMatch(r.Header["If-None-Match"], reply.Version) {
+		middleware.ExchangeOf(r.Context()).SetHeader(h, "Etag", wire.FormatTag(reply.Tag()))
+		isRead := r.Method == http.MethodGet || r.Method == http.MethodHead
+		if isRead && wire.NoneMatch(r.Header["If-None-Match"], reply.Tag()) {
 			w.WriteHeader(http.StatusNotModified)
 			return nil
 		}
 	}
+
 	if e.operation.Tus {
 		wire.SetOutputHeaders(h, e.operation, reply.Output)
 	}
+
 	if e.nothing || e.status == http.StatusNoContent && (e.operation.Tus || string(reply.Output) == "{}") {
 		w.WriteHeader(http.StatusNoContent)
 		return nil
 	}
+
 	status := e.status
 	if status == http.StatusNoContent || op.Existed(e.operation, reply.Output) {
 		status = http.StatusOK
 	}
+
 	if reply.Created {
 		status = http.StatusCreated
 	}
+
 	body, mediaType := []byte(reply.Output), wire.JSONType
 	if reply.Raw != nil {
 		body, mediaType = reply.Raw.Body, reply.Raw.ContentType
@@ -46,6 +52,7 @@ func (e *endpoint) reply(w http.ResponseWriter, r *http.Request, reply *op.Reply
 			return nil
 		}
 	}
+
 	if e.status == http.StatusCreated {
 		at, err := e.server.location(e.operation.Noun, body)
 		if err != nil {
@@ -55,6 +62,7 @@ func (e *endpoint) reply(w http.ResponseWriter, r *http.Request, reply *op.Reply
 			h.Set("Location", at)
 		}
 	}
+
 	if e.paged {
 		if cursor := nextCursor(body); cursor != "" {
 			h.Add("Link", next(r, cursor))
@@ -64,6 +72,7 @@ func (e *endpoint) reply(w http.ResponseWriter, r *http.Request, reply *op.Reply
 			return err
 		}
 	}
+
 	e.server.write(w, r, status, mediaType, body)
 	return nil
 }
@@ -73,12 +82,23 @@ func (s *server) run(w http.ResponseWriter, r *http.Request, call *op.Call) (*op
 	if f := s.incarnation(w, r); f != nil {
 		return nil, f
 	}
+
+	restore, err := s.restoreID(r.Context(), call)
+	if err != nil {
+		return nil, err
+	}
+
+	if f := s.dropRestoredTags(call, restore); f != nil {
+		return nil, f
+	}
+
 	reply, err := runMatching(r.Context(), s.Runner, call)
 	x := middleware.ExchangeOf(r.Context())
 	x.Principal, x.Waited = call.Principal, call.Waited
 	setLimitHeaders(w.Header(), call.Budgets)
 	setImpersonation(w, call, err)
 	if reply != nil {
+		reply.Restore = restore
 		setReplyHeaders(x, w.Header(), reply)
 	}
 	return reply, err

@@ -61,6 +61,8 @@ type Config struct {
 	// Incarnation returns the incarnation of the cluster: 1, plus one for each restore from a
 	// backup. It returns 0 while the node is not a member. Optional.
 	Incarnation func() uint64
+	// RestoreID returns op.Tag.Restore from the second incarnation on. Without it, tags have the incarnation there.
+	RestoreID func(context.Context) (uint32, error)
 	// Ops is the separate listener for operators. Optional.
 	Ops *Ops
 	// Timeout limits a request; 0 means HandlerTimeout. BodyTimeout limits the reading of its

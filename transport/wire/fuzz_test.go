@@ -18,16 +18,20 @@ func FuzzHeaders(f *testing.F) {
 	f.Add(uint64(1), uint64(2), "0123456789abcdef", int64(25))
 	f.Add(uint64(1)<<63, uint64(1), `"quoted\" and more"`, int64(-1))
 	f.Fuzz(func(t *testing.T, version, other uint64, key string, limit int64) {
-		tag := wire.ETag(version)
-		if got, ok := wire.ParseETag(tag); version > 0 && (!ok || got != version) {
-			t.Errorf("%s is read as %d, %t", tag, got, ok)
+		current := op.Tag{Version: version}
+		tag := wire.FormatTag(current)
+		if got, ok := wire.ParseTag(tag); version > 0 && (!ok || got != current) {
+			t.Errorf("%s is read as %v, %t", tag, got, ok)
 		}
+
 		if version > 0 && other > 0 {
 			list := []string{wire.ETag(other) + ` , W/"x"`}
-			if wire.NoneMatch(list, version) != (version == other) || !wire.NoneMatch(append(list, "W/"+tag), version) {
+			both := []string{list[0], "W/" + tag}
+			if wire.NoneMatch(list, current) != (version == other) || !wire.NoneMatch(both, current) {
 				t.Errorf("%q and version %d", list, version)
 			}
 		}
+
 		for _, value := range []string{key, wire.QuoteKey(key)} {
 			got, refused := wire.IdempotencyKey([]string{value}, false)
 			if refused == nil && !visible.MatchString(got) {
@@ -37,6 +41,7 @@ func FuzzHeaders(f *testing.F) {
 				t.Errorf("%q, which stands for %q, is read as %q: %v", value, key, got, refused)
 			}
 		}
+
 		want := []op.Excess{{Metric: "members", Limit: limit}, {Metric: "objects", Limit: 1}}
 		if got := wire.ParseExcess([]string{wire.Excess(want)}); !reflect.DeepEqual(got, want) {
 			t.Errorf("%v is read as %v", want, got)
@@ -81,20 +86,24 @@ func FuzzETag(f *testing.F) {
 	for _, seed := range []string{`"v1"`, `W/"v1"`, `"v3-gzip"`, `"v1", W/"v2;br"`, `*`, `"other"`, `v1`, `"v0"`, `"v18446744073709551615"`, `"a,b"`} {
 		f.Add(seed)
 	}
+	f.Add(`W/"v3-viewxaaaaaaabzkbpdhcam-gzip"`)
 	f.Fuzz(func(t *testing.T, text string) {
-		versions, refused := wire.IfMatch([]string{text})
-		if refused == nil && (slices.Contains(versions, 0) || slices.Contains(versions, op.MustNotExist)) {
-			t.Fatalf("%q names %d", text, versions)
+		tags, refused := wire.IfMatch([]string{text})
+		if slices.ContainsFunc(tags, func(t op.Tag) bool { return t.Version == 0 || t.Version == op.MustNotExist }) {
+			t.Fatalf("%q names %v", text, tags)
 		}
-		version, ok := wire.ParseETag(text)
+
+		tag, ok := wire.ParseTag(text)
 		if !ok {
 			return
 		}
-		if refused != nil || !slices.Equal(versions, []uint64{version}) || !wire.NoneMatch([]string{text}, version) {
-			t.Fatalf("%q is version %d, and If-Match reads %d (%v)", text, version, versions, refused)
+
+		if refused != nil || !slices.Equal(tags, []op.Tag{tag}) || !wire.NoneMatch([]string{text}, tag) {
+			t.Fatalf("%q is the tag %v, and If-Match reads %v (%v)", text, tag, tags, refused)
 		}
-		if again, ok := wire.ParseETag(wire.ETag(version)); !ok || again != version {
-			t.Fatalf("version %d came back as %d", version, again)
+
+		if again, ok := wire.ParseTag(wire.FormatTag(tag)); !ok || again != tag {
+			t.Fatalf("the tag %v came back as %v", tag, again)
 		}
 	})
 }

@@ -2,7 +2,6 @@ package wire
 
 import (
 	"net/http"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -60,89 +59,8 @@ const (
 	MinSecretKey = 32
 )
 
-// ETag returns the entity tag of a version.
-func ETag(version uint64) string { return `"v` + strconv.FormatUint(version, 10) + `"` }
-
-// tag matches an entity tag and captures its text. Weak tags count like strong ones.
-var tag = regexp.MustCompile(`(?:W/)?"([^"]*)"`)
-
-// versionTag matches the text of a tag for a version. Proxies that compress responses weaken
-// tags, and some append the name of the encoding.
-var versionTag = regexp.MustCompile(`^v([1-9][0-9]*)(?:[-;]+[a-z]+)?$`)
-
-// versions returns the versions in the tags of a header, in their order.
-func versions(values []string) (found []uint64) {
-	for _, m := range tag.FindAllStringSubmatch(strings.Join(values, ","), -1) {
-		if v := versionTag.FindStringSubmatch(m[1]); v != nil {
-			if version, err := strconv.ParseUint(v[1], 10, 64); err == nil && version < Unmatched {
-				found = append(found, version)
-			}
-		}
-	}
-	return found
-}
-
-// ParseETag returns the version in an ETag, also if a proxy has changed the tag.
-func ParseETag(etag string) (version uint64, ok bool) {
-	found := versions([]string{etag})
-	if len(found) != 1 || tag.FindString(etag) != etag {
-		return 0, false
-	}
-	return found[0], true
-}
-
 func badHeader(code fault.Code, name, why string) *fault.Fault {
 	return fault.New(code, "%s %s", name, why).At(fault.Item{Header: name, Code: string(code), Detail: why})
-}
-
-// Unmatched is a version that no object ever has.
-const Unmatched = op.MustNotExist - 1
-
-// IfMatch parses the values of If-Match. It returns the versions of which one must be current,
-// or none for *. Tags without a version match nothing.
-func IfMatch(values []string) ([]uint64, *fault.Fault) {
-	all := strings.TrimSpace(strings.Join(values, ", "))
-	if all == "" && len(values) == 0 || all == "*" {
-		return nil, nil
-	}
-	if !isTagList(all) {
-		return nil, badHeader(fault.MalformedRequest, "If-Match", `must be a version in quotation marks, such as "v3", a list of versions, or *`)
-	}
-	if found := versions(values); len(found) > 0 {
-		return found, nil
-	}
-	return []uint64{Unmatched}, nil
-}
-
-// TagsPattern is the syntax of If-None-Match: a list of tags, or *.
-const TagsPattern = `^(\*|(W/)?"[^"]*"(\s*,\s*(W/)?"[^"]*")*)$`
-
-var (
-	tags = regexp.MustCompile(TagsPattern)
-	// separators matches the commas around the empty elements of a list.
-	separators = regexp.MustCompile(`,[\s,]*`)
-)
-
-// isTagList reports whether a value has the syntax TagsPattern without its empty elements, which RFC 9110 requires a server to ignore.
-func isTagList(value string) bool {
-	return tags.MatchString(separators.ReplaceAllString(strings.Trim(value, ", \t"), ","))
-}
-
-// CheckNoneMatch rejects values of If-None-Match that are not tags. The client would otherwise
-// wait for a 304 that never comes.
-func CheckNoneMatch(values []string) *fault.Fault {
-	for _, value := range values {
-		if !isTagList(value) {
-			return badHeader(fault.MalformedRequest, "If-None-Match", `must be a version in quotation marks, such as "v3", a list of versions, or *`)
-		}
-	}
-	return nil
-}
-
-// NoneMatch reports whether the values of If-None-Match contain the version, or are *. Weak
-// tags compare like strong ones (RFC 9110, section 13.1.2).
-func NoneMatch(values []string, version uint64) bool {
-	return slices.Contains(versions(values), version) || slices.ContainsFunc(values, func(v string) bool { return strings.TrimSpace(v) == "*" })
 }
 
 // IdempotencyKey parses the values of Idempotency-Key: an RFC 9651 string or the plain

@@ -74,12 +74,12 @@ func TestETags(t *testing.T) {
 		{`"v1`, 0, false},
 	} {
 		t.Run(row.tag, func(t *testing.T) {
-			if version, ok := wire.ParseETag(row.tag); ok != row.ok || (ok && version != row.version) {
-				t.Errorf("got %d, %t", version, ok)
+			if tag, ok := wire.ParseTag(row.tag); ok != row.ok || (ok && tag != op.Tag{Version: row.version}) {
+				t.Errorf("ParseTag returned %v, %t; want version %d, %t", tag, ok, row.version, row.ok)
 			}
 		})
 	}
-	if v, ok := wire.ParseETag(wire.ETag(7)); !ok || v != 7 {
+	if v, ok := wire.ParseTag(wire.ETag(7)); !ok || v.Version != 7 {
 		t.Errorf("a written tag is read as %d, %t", v, ok)
 	}
 }
@@ -101,7 +101,7 @@ func TestNoneMatch(t *testing.T) {
 		{"nonsense", []string{"v3"}, false},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			if got := wire.NoneMatch(row.values, 3); got != row.want {
+			if got := wire.NoneMatch(row.values, op.Tag{Version: 3}); got != row.want {
 				t.Errorf("got %t", got)
 			}
 			if f := wire.CheckNoneMatch(row.values); (f != nil) != (row.name == "nonsense") {

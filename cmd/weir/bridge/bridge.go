@@ -201,9 +201,11 @@ func (b *bridge) fail(m *message, err error) {
 	if !known {
 		f = fault.New(fault.DependencyUnavailable, "%v", err)
 	}
-	b.mu.Lock()
-	b.failed = &failure.CallError{Err: err}
-	b.mu.Unlock()
+	if f.Code != fault.VersionConflict { // the refusal after a restore is a result, like any other conflict
+		b.mu.Lock()
+		b.failed = &failure.CallError{Err: err}
+		b.mu.Unlock()
+	}
 	if m.Method != methodCallTool {
 		b.respond(mcp.ErrorResponse(m.ID, f))
 		return

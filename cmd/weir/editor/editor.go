@@ -35,10 +35,12 @@ func Command(target *remote.Target) *cobra.Command {
 			"If the text is not valid, or there is a newer version by then, nothing is changed and your text is kept in a file.",
 		Example: "  weir object edit obj_01890a5d0c1e7000a000000000000003\n  EDITOR='code --wait' weir object edit obj_01890a5d0c1e7000a000000000000003",
 	}
+
 	c.Flags().StringVar(&reason, "reason", "", "reason for the change, kept in the history")
 	c.RunE = target.RunE(func(c *cobra.Command, args []string, runner op.Runner) error {
 		// The time in the editor does not count towards the timeout.
-		now, err := objects.Get.Call(c.Context(), runner, objects.GetInput{ID: urn.ID(args[0])})
+		view := &sameView{runner: runner}
+		now, err := objects.Get.Call(c.Context(), view, objects.GetInput{ID: urn.ID(args[0])})
 		if err != nil {
 			return &failure.CallError{Flags: map[string]string{"id": "ID"}, Err: err}
 		}
@@ -49,7 +51,7 @@ func Command(target *remote.Target) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		changed, err := editContent(c, runner, file, &now, reason)
+		changed, err := editContent(c, view, file, &now, reason)
 		if err != nil {
 			c.PrintErrf("your text is kept in %s\n", file)
 			return err
@@ -81,17 +83,21 @@ func writeContent(o *objects.Object) (name string, err error) {
 }
 
 // editContent opens the file in the editor and sends the changes.
-func editContent(c *cobra.Command, runner op.Runner, file string, now *objects.Object, reason string) (objects.Object, error) {
+func editContent(
+	c *cobra.Command, runner *sameView, file string, now *objects.Object, reason string,
+) (objects.Object, error) {
 	editor := cmp.Or(os.Getenv("VISUAL"), os.Getenv("EDITOR"), "vi")
 	process := exec.CommandContext(c.Context(), "sh", "-c", editor+` "$1"`, "sh", file) // the variables can contain arguments
 	process.Stdin, process.Stdout, process.Stderr = c.InOrStdin(), c.OutOrStdout(), c.ErrOrStderr()
 	if err := process.Run(); err != nil {
 		return *now, &failure.UsageError{Key: editor, Problem: "failed: " + err.Error(), Fix: "set EDITOR to the command of your editor"}
 	}
+
 	raw, err := os.ReadFile(file)
 	if err != nil {
 		return *now, err
 	}
+
 	edited, err := parseContent(raw)
 	if err != nil {
 		fix := fmt.Sprintf("correct it and run weir object update %s --version %d --data @%s", now.ID, now.Version, file)
@@ -100,10 +106,12 @@ func editContent(c *cobra.Command, runner op.Runner, file string, now *objects.O
 		}
 		return *now, &failure.UsageError{Key: file, Problem: err.Error(), Fix: fix}
 	}
+
 	out, err := sendChanges(c.Context(), runner, now, edited, reason)
 	if err != nil {
 		return *now, &failure.CallError{Err: err}
 	}
+
 	return out, nil
 }
 
@@ -130,7 +138,9 @@ func parseContent(raw []byte) (canon.Value, error) {
 
 // sendChanges sends the difference to the version that was read. A merge patch cannot set a member to
 // null, and needs feature level 7; the complete content is sent otherwise.
-func sendChanges(ctx context.Context, runner op.Runner, now *objects.Object, edited canon.Value, reason string) (objects.Object, error) {
+func sendChanges(
+	ctx context.Context, runner *sameView, now *objects.Object, edited canon.Value, reason string,
+) (objects.Object, error) {
 	before, f := canon.Parse(now.Data)
 	if f != nil {
 		return *now, f
@@ -139,7 +149,8 @@ func sendChanges(ctx context.Context, runner op.Runner, now *objects.Object, edi
 		return *now, nil
 	}
 	if patch, ok := canon.MergePatch(before, edited); ok {
-		out, err := objects.Patch.Call(ctx, runner, objects.PatchInput{ID: now.ID, Patch: patch.Append(nil), Reason: reason, Version: now.Version})
+		in := objects.PatchInput{ID: now.ID, Patch: patch.Append(nil), Reason: reason, Version: runner.version()}
+		out, err := objects.Patch.Call(ctx, runner, in)
 		if !fault.Is(err, fault.FeatureLevel) {
 			return out, err
 		}
@@ -147,5 +158,7 @@ func sendChanges(ctx context.Context, runner op.Runner, now *objects.Object, edi
 	if now.Redacted != nil {
 		return *now, fault.New(fault.PermissionDenied, "an object with hidden fields can only be patched, and a patch cannot set null; remove the field instead")
 	}
-	return objects.Update.Call(ctx, runner, objects.UpdateInput{ID: now.ID, Data: edited.Append(nil), Reason: reason, Version: now.Version})
+
+	in := objects.UpdateInput{ID: now.ID, Data: edited.Append(nil), Reason: reason, Version: runner.version()}
+	return objects.Update.Call(ctx, runner, in)
 }

@@ -14,6 +14,9 @@ import (
 // Pool creates clients for endpoints. Endpoints that differ only in their credentials share
 // connections.
 type Pool struct {
+	// Incarnations is the folder in which the incarnation of each server outlasts the process; empty for none.
+	Incarnations string
+
 	mu      sync.Mutex // guards clients
 	clients map[string]*client.Client
 }
@@ -27,6 +30,7 @@ func (p *Pool) Dial(e Endpoint) (op.Runner, error) {
 	if _, f := urn.ParseToken(e.Token); e.Token != "" && f != nil {
 		return nil, fault.New(fault.Unauthenticated, "the token is malformed; copy all of it, from weir_ to the last character, without quotes")
 	}
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	key := strings.Join(append([]string{e.CAFile}, e.Servers...), "\x00")
@@ -35,6 +39,9 @@ func (p *Pool) Dial(e Endpoint) (op.Runner, error) {
 		options := []client.Option{client.Attempts(attempts)}
 		if e.CAFile != "" {
 			options = append(options, client.CAFile(e.CAFile))
+		}
+		if p.Incarnations != "" {
+			options = append(options, keepIncarnation(p.Incarnations, e.Servers))
 		}
 		var err error
 		if c, err = client.New(e.Servers, "", options...); err != nil {
@@ -45,9 +52,11 @@ func (p *Pool) Dial(e Endpoint) (op.Runner, error) {
 		}
 		p.clients[key] = c
 	}
+
 	c = c.WithToken(e.Token).ActingAs(e.ActAs).Under(e.Impersonation).InOrg(e.Org)
 	if e.Branch != "" {
 		c = c.InBranch(e.Branch)
 	}
+
 	return c, nil
 }

@@ -195,6 +195,7 @@ func (o *withOptions) Run(ctx context.Context, call *op.Call) (*op.Reply, error)
 	call.RequestID, call.At, call.Stale = o.call.RequestID, o.call.At, o.call.Stale
 	if call.Operation.Kind == op.KindCommand {
 		call.IdempotencyKey = o.call.IdempotencyKey
+		call.Tags = o.call.Tags // files.Source has only the version
 	}
 	reply, err := o.runner.Run(ctx, call)
 	if err == nil && reply.Exceeded != nil {

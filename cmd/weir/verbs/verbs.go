@@ -17,6 +17,7 @@ import (
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/transport/sample"
+	"github.com/weir-store/weir/transport/wire"
 )
 
 // Commands returns a command for each noun, with a subcommand for each operation that clients can
@@ -287,6 +288,16 @@ func (v *verb) call(args []string, records []*record) (*op.Call, error) {
 	return call, v.options(call)
 }
 
+// parseTag parses the value of --if-match: an entity tag, whose quotation marks and v are optional, or the version 0.
+func parseTag(text string) (op.Tag, bool) {
+	text = strings.TrimPrefix(strings.Trim(strings.TrimPrefix(text, "W/"), `"`), "v")
+	if n, err := strconv.ParseUint(text, 10, 64); err == nil {
+		return op.Tag{Version: cmp.Or(n, op.MustNotExist)}, true
+	}
+
+	return wire.ParseTag(`"v` + text + `"`)
+}
+
 // options sets the options of a call that are not part of its input.
 func (v *verb) options(call *op.Call) error {
 	switch v.consistency {
@@ -297,9 +308,10 @@ func (v *verb) options(call *op.Call) error {
 		return &failure.UsageError{Key: "--consistency", Problem: "is not a consistency level", Fix: "use linearizable or stale"}
 	}
 	if v.ifMatch != "" {
-		n, err := strconv.ParseUint(strings.TrimPrefix(strings.Trim(v.ifMatch, `"`), "v"), 10, 64)
-		if err != nil {
-			return &failure.UsageError{Key: "--if-match", Problem: "is not a version", Fix: "write a number, or v and a number"}
+		tag, ok := parseTag(v.ifMatch)
+		if !ok {
+			const fix = "write a number, or v and a number"
+			return &failure.UsageError{Key: "--if-match", Problem: "is not a version", Fix: fix}
 		}
 		if call.Items != nil {
 			fix := "apply one object at a time"
@@ -309,10 +321,7 @@ func (v *verb) options(call *op.Call) error {
 
 			return &failure.UsageError{Key: "--if-match", Problem: "cannot apply to several objects", Fix: fix}
 		}
-		call.IfMatch = n
-		if n == 0 {
-			call.IfMatch = op.MustNotExist
-		}
+		call.Expect(tag)
 	}
 	call.At = v.at
 	if _, err := strconv.ParseUint(v.at, 10, 64); v.at != "" && err != nil {

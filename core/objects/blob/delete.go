@@ -39,7 +39,7 @@ var Delete = op.NewCommand(Ops, op.Spec[DeleteInput, op.Nothing]{
 	if err != nil {
 		return none, err
 	}
-	if f := tx.CheckVersion(s.etag(), 0); f != nil {
+	if f := s.checkTag(tx); f != nil {
 		return none, f
 	}
 	if s.file == nil {

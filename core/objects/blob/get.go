@@ -40,9 +40,11 @@ var Get = op.NewDownload(Ops, op.Spec[GetInput, op.Raw]{
 	if err != nil {
 		return nil, err
 	}
+
 	if err := checkBearer(v, h.ID); err != nil {
 		return nil, err
 	}
+
 	version := cmp.Or(in.Version, h.Version)
 	check := readable(h, v.Past())
 	if version != h.Version && v.PublicIn != "" {
@@ -51,25 +53,31 @@ var Get = op.NewDownload(Ops, op.Spec[GetInput, op.Raw]{
 			return nil, err
 		}
 	}
+
 	x, ok := objects.FindVersion(v, h.ID, version)
 	if !ok {
 		return nil, op.NotFound()
 	}
+
 	data, _, err := x.OpenUnmasked(v)
 	if err = cmp.Or(objects.CheckErased(v, h.ID), err); err != nil {
 		return nil, err
 	}
+
 	d := decode(data)
 	c, ok := findContent(v, x, d.SHA256)
 	if !ok {
 		return nil, op.NotFound()
 	}
+
 	out, err := Locate(v, c.Ref)
 	if err != nil {
 		return nil, err
 	}
+
 	out.Download = op.Download{Name: in.Key[strings.LastIndexByte(in.Key, '/')+1:], ContentType: d.ContentType, SHA256: d.SHA256, Size: d.Size, Inline: in.Inline}
 	out.Version, out.Readable = etagOf(generation, version), check
+	out.View = h.TagView(v)
 	v.AuditContentRead(h.ReadRecord())
 	return out, nil
 })

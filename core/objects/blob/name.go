@@ -151,6 +151,15 @@ func (s *slot) etag() uint64 {
 	return etagOf(s.Generation, s.file.Version)
 }
 
+// checkTag returns a fault unless the key has a tag of the caller's precondition.
+func (s *slot) checkTag(tx *op.Tx) *fault.Fault {
+	if f := tx.CheckVersion(s.etag(), 0); f != nil || s.file == nil {
+		return f
+	}
+
+	return s.file.CheckView(tx, s.etag())
+}
+
 var keyTaken = fault.Reason("file-key-taken", "another file of the object has this key; rename or delete that file first")
 
 // take gives the key to a file, unless another one has it.

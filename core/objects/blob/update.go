@@ -58,27 +58,34 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, File]{
 	if err != nil {
 		return File{}, err
 	}
+
 	op.EndProbe(tx)
 	if s.file == nil {
 		return File{}, op.NotFound()
 	}
+
 	file := s.file
 	if err := cmp.Or(tx.RequireLevel("read", op.Read, op.Object(file.ID)), tx.RequireLevel("update", op.Write, op.Object(file.ID))); err != nil {
 		return File{}, err // the response has the metadata
 	}
-	if f := tx.CheckVersion(s.etag(), 0); f != nil {
+
+	if f := s.checkTag(tx); f != nil {
 		return File{}, f
 	}
+
 	data, changed, err := in.apply(tx, file)
 	if err != nil || !changed {
 		return s.show(tx.View(), objects.Recipient{}), err
 	}
+
 	if s, err = ask(tx, in.ID, keyOf(data)); err == nil {
 		err = s.take(tx, file)
 	}
+
 	if err != nil {
 		return File{}, err
 	}
+
 	noteRetention(tx, file.ID, in.RetainUntil)
 	err = file.PatchFile(tx, data, input(tx, in.Metadata))
 	return s.show(tx.View(), objects.Recipient{}), err

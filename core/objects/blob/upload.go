@@ -185,7 +185,7 @@ func checkNewUpload(tx *op.Tx, in CreateUploadInput) error {
 	if err := cmp.Or(s.mayStore(tx.View()), checkSize(tx, *in.Length), quota.CheckUpload(tx, tx.Time(), in.ObjectID, *in.Length)); err != nil {
 		return err
 	}
-	if f := tx.CheckVersion(s.etag(), 0); f != nil {
+	if f := s.checkTag(tx); f != nil {
 		return f
 	}
 	if unfinished.Open(tx, state.After("", unfinished.Space, string(tx.Caller.Accountable()))).Count(tx, maxUnfinished) < maxUnfinished {

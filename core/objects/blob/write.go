@@ -97,20 +97,25 @@ func write(tx *op.Tx, parent urn.ID, data op.Text) (*slot, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if err := s.mayStore(tx.View()); err != nil {
 		return nil, err
 	}
-	if f := tx.CheckVersion(s.etag(), 0); f != nil {
+
+	if f := s.checkTag(tx); f != nil {
 		return nil, f
 	}
+
 	if s.file != nil {
 		return s, s.file.UpdateFile(tx, data)
 	}
+
 	p, _ := objects.Find(tx, parent)
 	file, err := p.CreateFile(tx, data)
 	if err != nil {
 		return nil, err
 	}
+
 	err = s.take(tx, file)
 	return s, err
 }

@@ -61,6 +61,7 @@ export class Problem extends Error {
  * @property {string} [idempotencyKey] by default, each command that may be repeated gets a new one
  * @property {Record<string, string>} [headers]
  * @property {Layout} [layout] with it, empty members are sent too
+ * @property {(headers: Headers) => void} [received] gets the headers of the successful response
  * @property {(sent: number) => void} [progress] gets the bytes of the body that were sent
  */
 
@@ -114,6 +115,20 @@ export function describe(name, input, { at, org, cookie, layout, headers: more }
 
 export const randomID = () => crypto.getRandomValues(new Uint32Array(4)).join("-");
 
+/** The incarnation of the cluster in which this tab has read its versions; empty before the first response. */
+let incarnation = "";
+
+/**
+ * Reports whether an input names a version, by the rule of all clients.
+ * @param {any} input
+ * @returns {boolean}
+ */
+const namesVersion = (input) => Object.entries(input ?? {}).some(([name, value]) => {
+  if (/(^|_)versions?$/.test(name)) return [value].flat().some((version) => Number(version) > 0);
+  if (name === "operations" && Array.isArray(value)) return value.some((item) => namesVersion(item?.input));
+  return name === "objects" && Array.isArray(value) && value.some(namesVersion);
+});
+
 /** The longest Retry-After for which a command waits, in seconds. */
 const maxWait = 60;
 
@@ -152,6 +167,8 @@ export async function send(name, input, options, read) {
   const headers = new Headers({ ...request.headers, "Weir-Compress": "true" });
   if (options.idempotencyKey) headers.set("Idempotency-Key", options.idempotencyKey);
   else if (kind === "command" && !options.once) headers.set("Idempotency-Key", randomID());
+  const hasVersion = kind !== "query" && (headers.has("If-Match") || namesVersion(input));
+  if (incarnation && hasVersion && !headers.has("Weir-Incarnation")) headers.set("Weir-Incarnation", incarnation);
   const since = connection.lastAnswer; // other calls may succeed while this one waits
   for (let failures = 0, renewed = false; ; ) {
     const key = options.key ?? credential.key;
@@ -161,7 +178,10 @@ export async function send(name, input, options, read) {
     try {
       const response = await (options.progress ? upload(root + target, method, headers, body, options)
         : fetch(root + target, { method, headers, body, signal: options.signal, credentials: key ? "omit" : "same-origin" }));
+      const current = response.headers.get("Weir-Incarnation");
+      if (current && (!incarnation || headers.get("Weir-Incarnation") === incarnation)) incarnation = current;
       if (response.ok) {
+        options.received?.(response.headers);
         const result = await read(response);
         options.signal?.throwIfAborted();
         connection.answered();

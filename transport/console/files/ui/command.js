@@ -41,6 +41,8 @@ export class CommandForm {
   #current;
   /** @type {Row | undefined} The record after a conflict. */
   #newer;
+  /** @type {WeakMap<Row, Record<string, string>>} The headers that make a command depend on a record as it was read. */
+  #preconditions = new WeakMap();
   #readFor = "";
   /** The timer that ends with a pause in the typing. */
   #typing = 0;
@@ -126,8 +128,11 @@ export class CommandForm {
 
   /** @param {string} [requestID] */
   #options(requestID) {
-    const { version, inherited } = this.#newer ?? this.#current ?? this.preset.values ?? {};
-    const ifMatch = this.o.versioned && (this.preset.creates ? { "If-None-Match": "*" } : typeof version === "number" && !inherited && { "If-Match": `"v${version}"` });
+    const record = this.#newer ?? this.#current ?? this.preset.values ?? {};
+    const { version, inherited } = record;
+    const unchanged = typeof version === "number" && !inherited &&
+      { "If-Match": `"v${version}"`, ...this.#preconditions.get(record) };
+    const ifMatch = this.o.versioned && (this.preset.creates ? { "If-None-Match": "*" } : unchanged);
     const headers = { ...this.o.headers, ...this.preset.headers, ...ifMatch, ...(requestID && { "X-Request-Id": requestID }) };
     return { layout: this.o.layout, org: this.org.value, signal: this.signal, headers };
   }
@@ -192,8 +197,18 @@ export class CommandForm {
     const { reader, path } = this.o;
     if (!this.reads || path.some((name) => input[name] === undefined)) return undefined;
     const members = Object.fromEntries((await load(reader)).path.map((name, i) => [name, input[path[i]]]));
-    return call(reader, members, { signal: this.signal, org: this.org.value, headers: this.preset.headers })
+    /** @type {Record<string, string>} */
+    const precondition = {};
+    const received = (/** @type {Headers} */ headers) => {
+      const [tag, incarnation] = [headers.get("ETag")?.match(/v\d+-view[a-z]+/), headers.get("Weir-Incarnation")];
+      if (tag) precondition["If-Match"] = `"${tag[0]}"`;
+      if (incarnation) precondition["Weir-Incarnation"] = incarnation;
+    };
+    const options = { signal: this.signal, org: this.org.value, headers: this.preset.headers, received };
+    const record = await call(reader, members, options)
       .catch((error) => ([400, 404, 422].includes(error.status) ? undefined : Promise.reject(error)));
+    if (record) this.#preconditions.set(record, precondition);
+    return record;
   }
 
   /**
