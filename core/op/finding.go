@@ -3,7 +3,9 @@ package op
 import (
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
 )
 
 // GuardFinding is a reason why a guard has no effect, or less than it appears to have.
@@ -14,8 +16,11 @@ type GuardFinding struct {
 	Fix     string `json:"fix" doc:"the likely fix"`
 }
 
-// Examined is embedded in the output of a command that has an Examiner. Its handler leaves it empty, since the node that
-// receives the call adds the findings to the reply.
+// Warning returns the finding as a text for the released fields warning and warnings.
+func (f GuardFinding) Warning() string { return f.Detail + "; " + f.Fix }
+
+// Examined is embedded in the output of a command that has an Examiner. Its handler leaves it empty, since the node
+// that receives the call adds the findings to the reply.
 type Examined struct {
 	// Findings is a pointer, so that programs can compare outputs.
 	Findings *[]GuardFinding `cbor:"-" json:"findings,omitempty" doc:"why a guard has no effect, or less than it appears to have; absent if there is no reason"`
@@ -46,13 +51,77 @@ func (s Strictness) isStrict() bool { return s.Strict }
 type Examiner struct {
 	command *Operation
 	run     func(v *View, in, out any) []GuardFinding
+	// member and possible are the precondition; see If.
+	member   string
+	possible func(call Applied) bool `wiring:"optional"`
 }
 
-// Examine returns the Examiner of a command whose output embeds Examined. The function gets the state after the call, or after
-// its whole batch, with the caller's rights. It runs on the receiving node, so it needs no feature level. Its result must not
-// depend on anything that the caller may not see.
+// Examine returns the Examiner of a command whose output embeds Examined. The function gets the state after the call,
+// or after its whole batch, with the caller's rights. It runs on the receiving node, so it needs no feature level. Its
+// result must not depend on anything that the caller may not see.
 func Examine[In, Out any](c Command[In, Out], run func(v *View, in In, out Out) []GuardFinding) Examiner {
-	return Examiner{c.Operation, func(v *View, in, out any) []GuardFinding { return run(v, in.(In), out.(Out)) }}
+	untyped := func(v *View, in, out any) []GuardFinding { return run(v, in.(In), out.(Out)) }
+
+	return Examiner{command: c.Operation, run: untyped}
+}
+
+// If adds a precondition, for a frequent command that rarely has findings. An examination decodes the input and the
+// output, and waits until the node has applied the call. The node skips it unless the input has the member, and
+// possible returns true. Either can be omitted.
+func (e Examiner) If(member string, possible func(call Applied) bool) Examiner {
+	e.member = member
+	e.possible = possible
+
+	return e
+}
+
+// Applied is a successful operation, as the precondition of an Examiner sees it.
+type Applied struct {
+	// OrgID is View.OrgID of the call.
+	OrgID urn.ID
+	// Input has the values of its references to earlier results.
+	Input  canon.Value
+	Output JSON
+	// Earlier are the outputs before it in its batch.
+	Earlier [][]byte
+	// Peek calls fn with the state that the node has now, which can be older than the call. It does not call fn if it
+	// cannot read the state.
+	Peek func(fn func(v state.View))
+}
+
+// ID returns a member of the input; empty if it is absent.
+func (a Applied) ID(member string) urn.ID {
+	value, _ := a.Input.Get(member)
+	return urn.ID(value.Text)
+}
+
+// MayExamine reports whether an operation has an Examiner, and its logged input has the member of the precondition.
+func (c *Catalog) MayExamine(o *Operation, logged canon.Value) bool {
+	if !o.HasFindings {
+		return false
+	}
+
+	e := c.examiner(o)
+	if e == nil || e.member == "" {
+		return e != nil
+	}
+
+	_, given := logged.Get(e.member)
+
+	return given
+}
+
+// MeetsPrecondition checks the rest of the precondition, after MayExamine. The call has its logged input.
+func (c *Catalog) MeetsPrecondition(o *Operation, call Applied) bool {
+	e := c.examiner(o)
+	if e.possible == nil {
+		return true
+	}
+
+	var f *fault.Fault
+	call.Input, f = Resolve(o, call.Input, call.Earlier, feature.WorkBudget.Level()) // it parses the least
+
+	return f != nil || e.possible(call)
 }
 
 // Examines reports whether an operation has an Examiner.
@@ -69,7 +138,8 @@ func (c *Catalog) examiner(o *Operation) *Examiner {
 	return nil
 }
 
-// FindingsOf runs the Examiner of an operation. logged is its input in the log, and outputs are those of its call up to its own.
+// FindingsOf runs the Examiner of an operation. logged is its input in the log, and outputs has the results of its call
+// up to its own.
 func FindingsOf(v *View, o *Operation, logged canon.Value, outputs [][]byte) ([]GuardFinding, error) {
 	last := len(outputs) - 1
 	resolved, f := Resolve(o, logged, outputs[:last], v.FeatureLevel())
@@ -99,14 +169,15 @@ func WithFindings(o *Operation, raw JSON, all []GuardFinding) (JSON, error) {
 	return EditOutput(o, raw, func(out any) { out.(findingsSetter).SetFindings(all) })
 }
 
-// findingsSetter is a pointer to an output that embeds Examined.
+// findingsSetter is a pointer to an output that embeds Examined. An output with a released field for warnings can have
+// its own method, which repeats the findings there for released programs.
 type findingsSetter interface{ SetFindings(all []GuardFinding) }
 
 // RefusedAsStrict returns the fault of a call with strict: true that would have some findings.
 func RefusedAsStrict(all []GuardFinding) *fault.Fault {
 	f := fault.New(fault.ValidationFailed, "%s; %s, or omit strict", all[0].Detail, all[0].Fix)
 	for _, x := range all {
-		f = f.At(fault.Item{Pointer: x.Pointer, Code: x.Code, Detail: x.Detail + "; " + x.Fix})
+		f = f.At(fault.Item{Pointer: x.Pointer, Code: x.Code, Detail: x.Warning()})
 	}
 
 	return f

@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -11,8 +12,8 @@ import (
 	"github.com/weir-store/weir/fsm/entry"
 )
 
-// The findings of a command are computed twice at most: in a rehearsal if the call is strict, and for the reply. Both look at
-// the state after the whole call, so a batch can create a guard in several steps.
+// The findings of a command are computed twice at most: in a rehearsal if the call is strict, and for the reply. Both
+// look at the state after the whole call, so a batch can create a guard in several steps.
 
 // checkStrict refuses a command with strict: true that would have findings. It leaves all other refusals to the log.
 func (w *write) checkStrict(ctx context.Context) error {
@@ -72,25 +73,24 @@ func (c *command) strictRefusal(v *op.View, outputs [][]byte) error {
 	return nil
 }
 
-// addFindings adds the findings to the results of an applied command. If it cannot compute them, it adds one that reports this:
-// an error would suggest that nothing has changed.
-func (b *replyBuilder) addFindings(ctx context.Context, call *op.Call, c *command, out *entry.Outcome, results []op.JSON) error {
-	if !slices.ContainsFunc(c.ops, b.catalog.Examines) {
+// addFindings adds the findings to the results of an applied command. If it cannot compute them, it adds one that
+// reports this: an error would suggest that nothing has changed.
+func (b *replyBuilder) addFindings(
+	ctx context.Context, call *op.Call, c *command, out *entry.Outcome, results []op.JSON,
+) error {
+	examined := b.toExamine(ctx, call, c, out)
+	if len(examined) == 0 {
 		return nil
 	}
 
-	found, failure := b.findings(ctx, call, c, out)
-	for i, o := range c.ops {
-		if !b.catalog.Examines(o) {
-			continue
-		}
-
+	found, failure := b.findings(ctx, call, c, out, examined)
+	for _, i := range examined {
 		if failure != nil {
 			found[i] = []op.GuardFinding{unexamined(failure)}
 		}
 
 		var err error
-		if results[i], err = op.WithFindings(o, results[i], found[i]); err != nil {
+		if results[i], err = op.WithFindings(c.ops[i], results[i], found[i]); err != nil {
 			return err
 		}
 	}
@@ -98,26 +98,49 @@ func (b *replyBuilder) addFindings(ctx context.Context, call *op.Call, c *comman
 	return nil
 }
 
-// findings returns a list for each operation of a command, also with an error.
-func (b *replyBuilder) findings(ctx context.Context, call *op.Call, c *command, out *entry.Outcome) (found [][]op.GuardFinding, err error) {
+// toExamine returns the indexes of the operations that may have findings. It does not wait for the command's revision.
+func (b *replyBuilder) toExamine(ctx context.Context, call *op.Call, c *command, out *entry.Outcome) (examined []int) {
+	for i, o := range c.ops {
+		if !b.catalog.MayExamine(o, c.logged[i]) {
+			continue
+		}
+
+		applied := op.Applied{
+			OrgID: cmp.Or(c.caller.OrgID, call.Trace.OrgID), Input: c.logged[i], Output: out.Outputs[i],
+			Earlier: out.Outputs[:i], Peek: func(fn func(v state.View)) { b.peek(ctx, fn) },
+		}
+		if b.catalog.MeetsPrecondition(o, applied) {
+			examined = append(examined, i)
+		}
+	}
+
+	return examined
+}
+
+// peek implements op.Applied.Peek. It ignores an error, which the examination then meets and reports.
+func (b *replyBuilder) peek(ctx context.Context, fn func(v state.View)) {
+	_ = b.states.read(ctx, func(s *openState) error {
+		fn(s.view)
+		return nil
+	})
+}
+
+// findings returns a list for each operation of a command, also with an error. It examines those with some indexes.
+func (b *replyBuilder) findings(
+	ctx context.Context, call *op.Call, c *command, out *entry.Outcome, examined []int,
+) (found [][]op.GuardFinding, err error) {
 	found = make([][]op.GuardFinding, len(c.ops))
 	if err := b.log.WaitRevision(ctx, out.Revision); err != nil {
 		return found, err
 	}
 
 	err = b.states.read(ctx, func(s *openState) (err error) {
-		defer state.Guard(&err)
-
 		turn := s.compute(ctx, call, &c.caller)
 		defer turn.end()
 
 		v := b.view(turn, s, call, &c.caller)
-		for i, o := range c.ops {
-			if !b.catalog.Examines(o) {
-				continue
-			}
-
-			if found[i], err = op.FindingsOf(v, o, c.logged[i], out.Outputs[:i+1]); err != nil {
+		for _, i := range examined {
+			if found[i], err = op.FindingsOf(v, c.ops[i], c.logged[i], out.Outputs[:i+1]); err != nil {
 				return err
 			}
 		}
