@@ -93,7 +93,7 @@ func NewWiring() Wiring {
 	return Wiring{
 		Op: op.Wiring{
 			Authorizer: access.Authorizer{}, CheckAgent: access.CheckAgent, DecideInBranch: access.DecideInBranch,
-			Commands: commandCallbacks(), Examiners: guards.Examiners(),
+			OrgOfScope: tenancy.OrgOfScope, Commands: commandCallbacks(), Examiners: guards.Examiners(),
 		},
 		Objects:    objectCallbacks(),
 		References: references.Wiring{Holds: lifecycle.HeldBy},
@@ -165,6 +165,8 @@ func objectChecks() objects.Wiring {
 		// returns make earlier content the active one, and entries bring content into an organization or out of an environment.
 		returns = restores | change.Rollback.With(change.Update|change.Restore) | change.Cascade.With(change.Restore)
 		entries = change.Adoption.With(change.Enter) | change.Promotion.With(change.Enter)
+		// revivals end a deletion, so the shares of the object take effect again.
+		revivals = restores | change.Rollback.With(change.Restore) | change.Cascade.With(change.Restore)
 		// reentries promote an object again, and moves also include the rollbacks of promotions and transfers.
 		reentries = change.Rollback.With(change.Enter)
 		moves     = reentries | change.Rollback.With(change.Transfer)
@@ -193,6 +195,10 @@ func objectChecks() objects.Wiring {
 			{Name: "agents in public scopes", Objects: changes | moves, Files: creations | changes, Since: since, Run: tenancy.CheckAgentChange},
 			{Name: "offers of public objects", Objects: change.Request.With(change.Transfer) | moves, Since: since, Run: tenancy.CheckPublicOffer},
 			{Name: "moderated shares", Objects: restores | change.Rollback.With(change.Restore), Since: since, Run: tenancy.CheckModeratedRestore},
+			{
+				Name: "personal_objects", Objects: revivals,
+				Since: feature.PersonalObjects, Run: tenancy.CheckPersonalRestore,
+			},
 			{Name: "retain_until", Files: removals | rollbacks, Run: objects.CheckRetained},
 		},
 		BeforeStore: []objects.Check{

@@ -502,6 +502,9 @@ const (
 	// OutrankedImpersonations rejects a command under an impersonation whose user has since received access that the
 	// impersonator lacks. At earlier levels, only the receiving node checks that, before the log.
 	OutrankedImpersonations Gate = 13
+	// PersonalObjects adds the setting personal_objects of organizations. At earlier levels, each scope accepts personal
+	// objects, and scope_id never selects the organization of a new object.
+	PersonalObjects Gate = 13
 	// PublicRefusals gives the reason when a command is refused on an object that the caller can read publicly. At
 	// earlier levels, the object is not found.
 	PublicRefusals Gate = 13

@@ -31,7 +31,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Object]{
 	Summary: "Create an object that you own.",
 	Doc: "Only you can see it unless you share it. It belongs to the organization in the header Weir-Org, or to the organization of your API key. Without either, it belongs to your only " +
 		"organization if that has owns_objects, else to none. With environment_id, it belongs to the organization of the environment, in which you need the level write. " +
-		"With scope_id, you need the rights and the permission scope for scope.project.",
+		"With scope_id, you need the rights and the permission scope for scope.project. " + ScopeSelectsOrg,
 	Route:    "POST /v1/objects",
 	Status:   201,
 	Access:   op.On(op.Anyone("create"), func(in CreateInput) op.Target { return op.NewObject(in.Type) }).Impersonable().InBranches(op.OwnObjects),
@@ -41,10 +41,12 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Object]{
 	Undo:     op.Reversible("delete the object with object.delete"),
 	Validate: func(in *CreateInput) *fault.Fault { return ValidateShare(in.ScopeID, in.Level, in.EnvironmentID) },
 	NeedsBasis: func(v *op.View, in any) bool {
-		return CheckedNew(v, in.(CreateInput).EnvironmentID)(in.(CreateInput).Type)
+		object := in.(CreateInput)
+		return CheckedNew(v.SharingInto(object.ScopeID), object.EnvironmentID)(object.Type)
 	},
 	Options: []op.Option{
-		op.WithDraft(func(tx *op.Tx, in CreateInput) error { return draft(tx, in.EnvironmentID, in) }),
+		op.WithDraft(func(tx *op.Tx, in CreateInput) error { return draft(tx, in.EnvironmentID, in.ScopeID, in) }),
+		op.WithScopeOfNew(func(in CreateInput) urn.ID { return in.ScopeID }),
 		op.WithRebuild(rebuildCreated),
 		op.EchoesContent,
 	},
@@ -134,15 +136,25 @@ type CreateManyInput struct {
 // CreateManyOutput lists the created objects.
 type CreateManyOutput struct {
 	Items []Object `json:"items" doc:"the objects, in the order of the request"`
+	op.Examined
+}
+
+// SetFindings replaces the findings, and repeats them in the warning of each object.
+func (o *CreateManyOutput) SetFindings(all []op.GuardFinding) {
+	o.Examined.SetFindings(all)
+	for i := range o.Items {
+		o.Items[i].Warning = WithFindings(o.Items[i].Warning, all)
+	}
 }
 
 // CreateMany creates several objects or none. Each object has its own audit entry; the
 // first entry is the parent of the others.
 var CreateMany = op.NewCommand(Ops, op.Spec[CreateManyInput, CreateManyOutput]{
-	Name:     "create_many",
-	Schema:   3,
-	Summary:  "Create several objects in one step; if one fails, none is created.",
-	Doc:      "An error names the item that caused it by its index. With scope_id, you need the rights and the permission scope for scope.project.",
+	Name:    "create_many",
+	Schema:  3,
+	Summary: "Create several objects in one step; if one fails, none is created.",
+	Doc: "An error names the item that caused it by its index. " +
+		"With scope_id, you need the rights and the permission scope for scope.project. " + ScopeSelectsOrg,
 	Route:    "POST /v1/objects/bulk",
 	Status:   201,
 	Access:   op.Anyone("create").Impersonable().InBranches(op.OwnObjects),
@@ -152,11 +164,14 @@ var CreateMany = op.NewCommand(Ops, op.Spec[CreateManyInput, CreateManyOutput]{
 	Undo:     op.Reversible("delete the objects with object.delete"),
 	Validate: func(in *CreateManyInput) *fault.Fault { return ValidateShare(in.ScopeID, in.Level, in.EnvironmentID) },
 	NeedsBasis: func(v *op.View, in any) bool {
-		checked := CheckedNew(v, in.(CreateManyInput).EnvironmentID)
+		checked := CheckedNew(v.SharingInto(in.(CreateManyInput).ScopeID), in.(CreateManyInput).EnvironmentID)
 		return slices.ContainsFunc(in.(CreateManyInput).Items, func(item CreateInput) bool { return checked(item.Type) })
 	},
 	Options: []op.Option{
-		op.WithDraft(func(tx *op.Tx, in CreateManyInput) error { return draft(tx, in.EnvironmentID, in.Items...) }),
+		op.WithDraft(func(tx *op.Tx, in CreateManyInput) error {
+			return draft(tx, in.EnvironmentID, in.ScopeID, in.Items...)
+		}),
+		op.WithScopeOfNew(func(in CreateManyInput) urn.ID { return in.ScopeID }),
 		op.EchoesContent,
 	},
 }, func(tx *op.Tx, in CreateManyInput) (CreateManyOutput, error) {

@@ -11,9 +11,9 @@ import (
 )
 
 // draft asks the questions of new objects.
-func draft(tx *op.Tx, environment urn.ID, items ...CreateInput) error {
+func draft(tx *op.Tx, environment, scope urn.ID, items ...CreateInput) error {
 	environment = cmp.Or(environment, tx.Workspace())
-	org, err := expectedOrg(tx.Rehearsal.View, environment)
+	org, err := expectedOrg(tx.Rehearsal.View.SharingInto(scope), environment)
 	for i := 0; i < len(items) && err == nil; i++ {
 		h, data := newHeader(tx, "", items[i].Type, org, HomeOf(environment)), tx.TextOf(items[i].Data)
 		if tx.Concealed {

@@ -50,6 +50,8 @@ type Object struct {
 	Included  *map[urn.ID]Object    `json:"included,omitempty" op:"included,show=id|type|referrers.*|data.*" doc:"in a get with expand: the objects that this one refers to, by their IDs"`
 	Public    *PublicAccess         `json:"public,omitempty" doc:"in the reply of a call that creates the object and shares it into a public scope: the public access of that scope"`
 	Draft     *DraftInfo            `json:"draft,omitempty" op:"brief=id" doc:"set if the data are a draft in a branch; absent for live data and for the new objects of a branch"`
+	// Examined is filled in only for a call that creates the object and shares it.
+	op.Examined
 }
 
 // PublicAccess has the audiences of a public scope.
@@ -72,6 +74,21 @@ func (o *Object) show(c Output) { o.Data, o.Redacted, o.Erased = c.Data, c.Mask.
 
 // Warn adds a sentence to the warning.
 func (o *Object) Warn(text string) { o.Warning = joinWarnings(o.Warning, text) }
+
+// SetFindings replaces the findings, and repeats them in the warning.
+func (o *Object) SetFindings(all []op.GuardFinding) {
+	o.Examined.SetFindings(all)
+	o.Warning = WithFindings(o.Warning, all)
+}
+
+// WithFindings adds some findings to a warning, which may be empty. Released programs know only the warning.
+func WithFindings(warning string, all []op.GuardFinding) string {
+	for _, f := range all {
+		warning = joinWarnings(warning, f.Warning())
+	}
+
+	return warning
+}
 
 // WarnOf adds the sentence of a fault.Reason to the output of a command. The output is stored, and releases may word a reason
 // differently, so the sentence comes from the basis.
@@ -225,6 +242,12 @@ func (o Object) AppendJSON(b []byte) []byte {
 	if o.Draft != nil {
 		b = o.Draft.AppendJSON(append(b, `,"draft":`...))
 	}
+
+	if o.Findings != nil {
+		findings, _ := op.Marshal(*o.Findings) // they contain only texts
+		b = append(append(b, `,"findings":`...), findings...)
+	}
+
 	return append(b, '}')
 }
 

@@ -7,6 +7,10 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
+// ScopeSelectsOrg is a part of the documentation of each command with op.WithScopeOfNew.
+const ScopeSelectsOrg = "If the organization of scope_id has turned personal_objects off, " +
+	"and you have accepted your membership in it, the call works as with the header Weir-Org."
+
 // ValidateShare checks the members scope_id and level of a command that creates objects in an environment, which may be empty.
 func ValidateShare(scope urn.ID, level string, environment urn.ID) *fault.Fault {
 	switch {

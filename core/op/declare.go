@@ -175,6 +175,8 @@ type Operation struct {
 	Prepares bool
 	// TakesContent and ShowsContent report whether the input and the output have a member with the option content.
 	TakesContent, ShowsContent bool
+	// scopeOfNew is the function of WithScopeOfNew, or nil.
+	scopeOfNew func(in any) urn.ID
 	// HasFindings reports whether the output embeds Examined.
 	HasFindings bool
 	// Needs lists the services of the node that Prepare or the handler of a query uses.

@@ -79,6 +79,10 @@ func decodeOutput(o *Operation, raw JSON) (reflect.Value, error) {
 // Execute runs the handler of a command, then the functions that it scheduled with AfterHandler,
 // then the callbacks of the command.
 func Execute(o *Operation, tx *Tx, in any) (any, error) {
+	if tx.selectOrg(o, in) {
+		defer func() { tx.Trace.OrgID = "" }() // the next operation of a batch selects its own
+	}
+
 	tx.path, tx.Offer = orgInPath(o, in), asksOffer(o, in)
 	out, err := o.command(tx, in)
 	if err != nil {

@@ -88,6 +88,10 @@ func (tx *Tx) Belongs(principal, org urn.ID) bool {
 // authorizeInOrg is authorize for calls that can be restricted to an organization. An operation below
 // /v1/orgs/{id} decides itself who may call it.
 func authorizeInOrg(o *Operation, v View, in any) *Decision {
+	if o.scopeOfNew != nil {
+		v.Trace.OrgID = cmp.Or(v.Trace.OrgID, v.orgSelectedBy(o.scopeOfNew(in)))
+	}
+
 	named := v.OrgID()
 	if named == "" || v.Caller.ID == "" || v.Caller.ID == System {
 		return authorize(o, v, in)

@@ -14,6 +14,8 @@ type Wiring struct {
 	CheckAgent func(v *View, action string, scope urn.ID) error
 	// DecideInBranch returns the decision for a call in a branch, or nil if the access rule of its operation decides.
 	DecideInBranch func(v *View, isCommand bool, use BranchUse, target Target) *Decision
+	// OrgOfScope returns the organization that a scope selects for the new objects of a principal, or an empty ID.
+	OrgOfScope func(v state.View, scope, principal urn.ID, at state.Time) urn.ID
 	// Commands run after the handlers of their commands, in this order.
 	Commands []Callback
 	// Examiners compute the findings of commands, on the node that receives them.

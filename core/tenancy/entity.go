@@ -29,6 +29,7 @@ type scopeContent struct {
 	Frozen          bool `json:"frozen,omitempty"`
 	OwnsObjects     bool `json:"owns_objects,omitempty"`
 	RestrictsGuests bool `json:"restricts_guests,omitempty"`
+	RefusesPersonal bool `json:"refuses_personal,omitempty"`
 	// Public is only ever narrowed by a rollback.
 	Public Public `json:"public,omitzero"`
 }
@@ -38,6 +39,7 @@ func (h *Header) content() scopeContent {
 	return scopeContent{
 		Name: s.Name, Description: s.Description, Metadata: string(s.Metadata), Status: s.Status, Slug: h.Slug, Frozen: h.Frozen,
 		OwnsObjects: h.OwnsObjects, RestrictsGuests: h.RestrictsGuests, Public: h.public(),
+		RefusesPersonal: h.RefusesPersonal,
 	}
 }
 
@@ -66,6 +68,7 @@ func revertScope(tx *op.Tx, h, was *Header) error {
 		h.close(tx)
 		return nil
 	}
+
 	is, content := h.content(), was.content()
 	if is == content {
 		return op.NothingToRevert("the scope is as it was")
@@ -89,9 +92,11 @@ func revertScope(tx *op.Tx, h, was *Header) error {
 	if err := h.checkRevertRules(tx, was); err != nil {
 		return err
 	}
+
 	h.Name, h.Slug, h.Description, h.Metadata = was.Name, was.Slug, was.Description, was.Metadata
 	h.Archived, h.Frozen, h.Suspended = was.Archived, was.Frozen, was.Suspended
 	h.OwnsObjects, h.RestrictsGuests = was.OwnsObjects, was.RestrictsGuests
+	h.RefusesPersonal = was.RefusesPersonal
 	h.Readers, h.Sharers = was.Readers, was.Sharers
 	if f := h.checkSlugFree(tx); f != nil {
 		return f
@@ -308,6 +313,9 @@ func revertProjection(tx *op.Tx, p, was *Projection) error {
 			return f
 		}
 		if f := checkSameOrg(tx, p.ScopeID, object); f != nil {
+			return f
+		}
+		if f := checkPersonal(tx, p.ScopeID, object); f != nil {
 			return f
 		}
 		if err := tx.View().RequireUnredacted("projection", p.ObjectID); err != nil {

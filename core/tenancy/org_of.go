@@ -91,7 +91,7 @@ func OrgsOf(v state.View, principal urn.ID, at state.Time, limit int) (found []O
 }
 
 // checkSameOrg returns an error if an object belongs to another organization than the scope into
-// which it is shared. Objects without an organization can be shared everywhere.
+// which it is shared. For objects without an organization, see checkPersonal.
 func checkSameOrg(v state.View, scope urn.ID, object *objects.Header) *fault.Fault {
 	if org, _ := OrgOf(v, scope); object.OrgID == "" || org == object.OrgID {
 		return nil

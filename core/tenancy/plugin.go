@@ -31,7 +31,7 @@ func CreatePluginScope(tx *op.Tx, plugin, org urn.ID, name string) *fault.Fault 
 // of the cluster creates in an organization, cannot be shared there. An object also stays private if a rule, a channel or a hook denies its share.
 func ShareOfPlugin(tx *op.Tx, object *objects.Header) error {
 	id := tx.Caller.PluginID.WithPrefix(urn.PrefixScope)
-	if object.HomeID != "" || checkSameOrg(tx, id, object) != nil {
+	if object.HomeID != "" || checkSameOrg(tx, id, object) != nil || checkPersonal(tx, id, object) != nil {
 		return nil
 	}
 	scope, f := findOpen(tx, id)

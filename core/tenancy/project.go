@@ -59,6 +59,7 @@ func ProjectWith(tx *op.Tx, in ProjectInput, check ShareCheck) (Projection, erro
 	if f := checkSameOrg(tx, in.ID, object); f != nil {
 		return Projection{}, f
 	}
+
 	level := op.Read
 	if in.Level != "" {
 		if err := level.UnmarshalText([]byte(in.Level)); err != nil {
@@ -78,6 +79,10 @@ func ProjectWith(tx *op.Tx, in ProjectInput, check ShareCheck) (Projection, erro
 	if p, known := Projected(tx, scope.ID, object.ID); known && p.Live() && terms.level <= p.Level {
 		return share(tx, scope, object, terms).reply(tx, scope), nil
 	}
+
+	if f := checkPersonal(tx, scope.ID, object); f != nil { // a share from before the setting can still be narrowed
+		return Projection{}, f
+	}
 	if err := check(tx, scope.ID, object); err != nil {
 		return Projection{}, err
 	}
@@ -85,6 +90,7 @@ func ProjectWith(tx *op.Tx, in ProjectInput, check ShareCheck) (Projection, erro
 	if err != nil {
 		return Projection{}, err
 	}
+
 	p := share(tx, scope, object, terms)
 	verdict.Record(tx)
 	return p.reply(tx, scope), nil

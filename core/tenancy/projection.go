@@ -37,7 +37,16 @@ type Projection struct {
 	// Public is set in replies only.
 	Public *Public `cbor:"-" json:"public,omitempty" doc:"the public access of the scope, by which others than its members read the object; absent if it has none"`
 	// Warnings are set in the reply of Project only. The pointer keeps projections comparable.
-	Warnings *[]string `cbor:"-" json:"warnings,omitempty" doc:"after scope.project: why a connector does not send the object"`
+	Warnings *[]string `cbor:"-" json:"warnings,omitempty" doc:"after scope.project: why a connector does not send the object, and the findings"`
+	op.Examined
+}
+
+// SetFindings replaces the findings, and repeats them in the warnings.
+func (p *Projection) SetFindings(all []op.GuardFinding) {
+	p.Examined.SetFindings(all)
+	for _, f := range all {
+		p.Warnings = new(append(optional.Or(p.Warnings, nil), f.Warning()))
+	}
 }
 
 // TableColumns implements op.Listed.

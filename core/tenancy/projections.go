@@ -45,6 +45,11 @@ var Projections = op.NewQuery(Ops, op.Spec[ProjectionsInput, op.Page[Projection]
 	return op.PageBy(rows, in.Paging, show, func(p *Projection) op.Cursor { return op.Cursor(p.ObjectID) }), nil
 })
 
+// MayListShares reports whether the caller can call Projections for a scope.
+func MayListShares(v *op.View, scope urn.ID) bool {
+	return v.Caller.Permits(Projections.Operation) && checkMember(v, scope, op.Read) == nil
+}
+
 // hiddenByRule reports whether a rule denies the caller access to an object that would be visible
 // otherwise. Shares of such an object are hidden too.
 func hiddenByRule(v *op.View, object urn.ID) bool {

@@ -83,6 +83,8 @@ type Header struct {
 	Sharers Audience `cbor:"27,keyasint,omitempty" json:"public_share,omitempty"`
 	// WasPublic stays set when public access ends, so that a review of the past finds the scope.
 	WasPublic bool `cbor:"28,keyasint,omitempty" json:"-"`
+	// RefusesPersonal is set for an organization that has turned personal_objects off.
+	RefusesPersonal bool `cbor:"29,keyasint,omitempty" json:"refuses_personal,omitempty"`
 }
 
 // Status returns the status that results from the flags.

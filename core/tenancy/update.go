@@ -93,7 +93,8 @@ func (h *Header) amend(tx *op.Tx, version uint64, change func() *fault.Fault) *f
 		return f
 	}
 	if h.Name != before.Name || h.Slug != before.Slug || h.Description != before.Description || !bytes.Equal(h.Metadata, before.Metadata) || h.OwnsObjects != before.OwnsObjects ||
-		h.MaySend != before.MaySend || h.RestrictsGuests != before.RestrictsGuests || h.public() != before.public() {
+		h.MaySend != before.MaySend || h.RestrictsGuests != before.RestrictsGuests || h.public() != before.public() ||
+		h.RefusesPersonal != before.RefusesPersonal {
 		h.change(tx, "scope_modify", before)
 	}
 	return nil

@@ -12,6 +12,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/registry/contract"
+	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/org"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/datafile"
@@ -82,7 +83,7 @@ func (d *Destination) FindOrg(ctx context.Context, named urn.ID) error {
 		e, err = environments.Get.Call(ctx, d.Runner, environments.Input{ID: d.Environment})
 		d.Org = e.OrgID
 	case named == "":
-		d.Org, err = onlyOrg(ctx, d.Runner)
+		d.Org, err = d.defaultOrg(ctx)
 	case named != op.Personal:
 		d.Org = named
 	}
@@ -93,24 +94,53 @@ func (d *Destination) FindOrg(ctx context.Context, named urn.ID) error {
 	return err
 }
 
-// onlyOrg returns the organization of the caller's only accepted membership, if it owns the objects of its members.
-func onlyOrg(ctx context.Context, runner op.Runner) (urn.ID, error) {
+// defaultOrg returns the organization that the scope selects, or else the only one that the caller has joined, if it
+// owns the objects of its members.
+func (d *Destination) defaultOrg(ctx context.Context) (urn.ID, error) {
 	memberships := func(cursor string) (op.Page[org.Org], error) {
-		return org.List.Call(ctx, runner, org.ListInput{Mine: true, Paging: op.Paging{Limit: op.MaxLimit, Cursor: cursor}})
+		paging := op.Paging{Limit: op.MaxLimit, Cursor: cursor}
+		return org.List.Call(ctx, d.Runner, org.ListInput{Mine: true, Paging: paging})
 	}
+
 	var only org.Org
+	several := false
 	for o, err := range items(memberships) {
-		switch {
-		case err != nil:
+		if err != nil {
 			return "", err
-		case !optional.Or(o.Accepted, true) || o.ID == only.ID:
-		case only.ID != "" || !o.OwnsObjects:
-			return "", nil
-		default:
-			only = o
 		}
+
+		if !optional.Or(o.Accepted, true) || o.ID == only.ID {
+			continue
+		}
+
+		if d.selects(ctx, o) {
+			return o.ID, nil
+		}
+
+		several = only.ID != ""
+		if several && d.Scope == "" {
+			break
+		}
+
+		only = o
 	}
+
+	if several || !only.OwnsObjects {
+		return "", nil
+	}
+
 	return only.ID, nil
+}
+
+// selects reports whether the scope belongs to an organization that has turned personal_objects off.
+func (d *Destination) selects(ctx context.Context, o org.Org) bool {
+	if d.Scope == "" || optional.Or(o.PersonalObjects, true) {
+		return false
+	}
+
+	_, err := tenancy.Get.Call(ctx, orgRunner{d.Runner, o.ID}, tenancy.ScopeInput{ID: d.Scope})
+
+	return err == nil
 }
 
 // contracts returns the schemas that apply to the objects of a type.

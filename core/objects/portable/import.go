@@ -61,6 +61,17 @@ type ImportOutput struct {
 	Items  []ImportResult  `json:"items" doc:"the results, in the order of the request"`
 	DryRun bool            `json:"dry_run" doc:"whether this was a dry run, which changes nothing"`
 	Public *tenancy.Public `json:"public,omitempty" doc:"the public access of scope_id, by which others than its members read the objects; absent if it has none"`
+	op.Examined
+}
+
+// SetFindings replaces the findings, and repeats them in the warning of each new object.
+func (o *ImportOutput) SetFindings(all []op.GuardFinding) {
+	o.Examined.SetFindings(all)
+	for i, r := range o.Items {
+		if r.Status == Created {
+			o.Items[i].Warning = objects.WithFindings(r.Warning, all)
+		}
+	}
 }
 
 // Import creates and updates objects. Unlike in objects.CreateMany, each item succeeds or fails by itself.
@@ -74,14 +85,15 @@ var Import = op.NewCommand(Ops, op.Spec[ImportInput, ImportOutput]{
 		"the level write or admin; otherwise the item fails with already-exists. All other items create objects. " +
 		"If you cannot read the object with the same key, the status is updated also for equal data. " +
 		"The audit trail records the first denied item of a call, also in a dry run, and each dry run. The operation can't be part of a batch. " +
-		"The whole call fails if an item is for an organization that does not let the caller create objects as a guest.",
+		"The whole call fails if an item is for an organization that does not let the caller create objects as a guest. " +
+		objects.ScopeSelectsOrg,
 	Route:   "POST /v1/objects/import",
 	Access:  op.Anyone("create").RulesInHandler().Impersonable().InBranches(op.OwnObjects),
 	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied, fault.ScopeFrozen, fault.OrgNotActive},
 	Example: ImportInput{Items: []ImportItem{{Type: "note", Data: op.JSON(`{"title":"draft"}`)}}},
 	Result:  ImportOutput{Items: []ImportResult{{Status: Created, ID: sample.Object}}},
 	Undo:    op.Reversible("rollback.create with the ID of the request"),
-	Options: []op.Option{op.SeparateItems},
+	Options: []op.Option{op.SeparateItems, op.WithScopeOfNew(func(in ImportInput) urn.ID { return in.ScopeID })},
 	Alone:   true, // undone items do not count towards the size of a command, so nothing would bound a batch
 	Explain: func(out *ImportOutput) {
 		for _, r := range out.Items {
@@ -102,7 +114,7 @@ var Import = op.NewCommand(Ops, op.Spec[ImportInput, ImportOutput]{
 		return nil
 	},
 	NeedsBasis: func(v *op.View, in any) bool {
-		checked := objects.CheckedNew(v, in.(ImportInput).EnvironmentID)
+		checked := objects.CheckedNew(v.SharingInto(in.(ImportInput).ScopeID), in.(ImportInput).EnvironmentID)
 		return slices.ContainsFunc(in.(ImportInput).Items, func(item ImportItem) bool {
 			return item.ID == "" && checked(item.Type) || item.ID != "" && objects.Checked(v, item.ID)
 		})

@@ -45,7 +45,8 @@ var Upsert = op.NewCommand(Ops, op.Spec[UpsertInput, Upserted]{
 	Doc: "The status is 201 for a new object and 200 for an existing one, into which data are merged (RFC 7396). Equal data create no version. " +
 		"The existing object must be your own, or shared into scope_id with the level write or admin; otherwise the call fails like object.create, " +
 		"with already-exists. Data without all values of the key create an object. " +
-		"If you cannot read the object with the same API key, the reply has no data, and equal data also create a version.",
+		"If you cannot read the object with the same API key, the reply has no data, and equal data also create a version. " +
+		objects.ScopeSelectsOrg,
 	Route:  "POST /v1/object-types/{type}/objects",
 	Status: 201,
 	Access: op.Anyone("create").RulesInHandler().Impersonable().Delegable(),
@@ -58,6 +59,7 @@ var Upsert = op.NewCommand(Ops, op.Spec[UpsertInput, Upserted]{
 	Undo:       op.Reversible("rollback.create with the ID of the request"),
 	Validate:   func(in *UpsertInput) *fault.Fault { return objects.ValidateShare(in.ScopeID, in.Level, "") },
 	NeedsBasis: func(*op.View, any) bool { return true },
+	Options:    []op.Option{op.WithScopeOfNew(func(in UpsertInput) urn.ID { return in.ScopeID })},
 }, upsert)
 
 func upsert(tx *op.Tx, in UpsertInput) (Upserted, error) {

@@ -19,6 +19,8 @@ type CreateInput struct {
 	Slug         *string `json:"slug,omitempty" doc:"unique name for URLs: 1 to 63 characters of a-z, 0-9 and hyphens, which cannot be first or last"`
 	OwnsObjects  bool    `json:"owns_objects,omitempty" op:"schema=2,since=7,on" doc:"objects that members create belong to the organization, unless a call names another one or none; only members can then access them"`
 	GuestsCreate *bool   `json:"guests_create,omitempty" op:"schema=3,since=12" doc:"whether guests without the write level in any of its scopes can create and import objects in it; true if absent"`
+
+	PersonalObjects *bool `json:"personal_objects,omitempty" op:"schema=4,since=13" doc:"whether personal objects, which its guards do not cover, can be shared into its scopes; true if absent"`
 }
 
 // Created is a new organization with its first member.
@@ -30,7 +32,7 @@ type Created struct {
 // Create creates an organization with the caller as its owner.
 var Create = op.NewCommand(Ops, op.Spec[CreateInput, Created]{
 	Name:     "create",
-	Schema:   3,
+	Schema:   4,
 	Summary:  "Create an organization; you become its owner.",
 	Route:    "POST /v1/orgs",
 	Status:   201,
@@ -52,6 +54,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Created]{
 	}
 	h := &tenancy.Header{Name: optional.Or(in.Name, ""), Slug: optional.Or(in.Slug, ""), OwnsObjects: in.OwnsObjects}
 	h.RestrictsGuests = !optional.Or(in.GuestsCreate, true)
+	h.RefusesPersonal = !optional.Or(in.PersonalObjects, true)
 	m, f := h.CreateOrg(tx)
 	if f != nil {
 		return Created{}, f

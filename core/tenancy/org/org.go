@@ -31,6 +31,9 @@ type Org struct {
 	Version      uint64       `json:"version" doc:"incremented with each change"`
 	Role         tenancy.Role `json:"role,omitempty" doc:"your highest role in it; only in org.list with mine"`
 	Accepted     *bool        `json:"accepted,omitempty" doc:"false if your membership is only an offer; only in org.list with mine"`
+
+	PersonalObjects *bool `json:"personal_objects,omitempty" doc:"false if personal objects cannot be shared into its scopes; absent otherwise"`
+	op.Examined
 }
 
 // TableColumns implements op.Listed.
@@ -46,6 +49,9 @@ func show(v state.View, h *tenancy.Header) Org {
 	o := Org{ID: h.ID, Status: tenancy.StatusActive, Frozen: h.Frozen, Name: optional.Of(h.Name), Slug: optional.Of(h.Slug), OwnsObjects: h.OwnsObjects, MaySend: h.MaySend, CreatedAt: h.CreatedAt, UpdatedAt: max(h.UpdatedAt, h.CreatedAt), Version: h.Version}
 	if feature.Oversight.Enabled(v) {
 		o.GuestsCreate = new(!h.RestrictsGuests)
+	}
+	if h.RefusesPersonal {
+		o.PersonalObjects = new(false)
 	}
 	switch {
 	case h.Archived:

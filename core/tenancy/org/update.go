@@ -18,6 +18,8 @@ type UpdateInput struct {
 	MaySend      *bool  `json:"may_send,omitempty" op:"schema=3,since=11" doc:"whether its owners and admins can have invitations mailed; requires cluster.admin"`
 	Version      uint64 `json:"version,omitempty" doc:"version that you read; the update fails if a newer one exists. Not checked if absent"`
 	GuestsCreate *bool  `json:"guests_create,omitempty" op:"schema=4,since=12" doc:"whether guests without the write level in any of its scopes can create and import objects in it"`
+
+	PersonalObjects *bool `json:"personal_objects,omitempty" op:"schema=5,since=13" doc:"whether personal objects, which its guards do not cover, can be shared into its scopes; with false, the findings report the existing shares"`
 }
 
 func (in UpdateInput) target() op.Target { return op.Scope(in.ID) }
@@ -34,7 +36,7 @@ func decideMaySend(v *op.View, in UpdateInput) *op.Decision {
 // organization is suspended.
 var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Org]{
 	Name:    "update",
-	Schema:  4,
+	Schema:  5,
 	Summary: "Change the name, slug or settings of an organization.",
 	Doc:     "Only cluster administrators change may_send, for which they need no role in the organization. No rollback changes it.",
 	Route:   "PATCH /v1/orgs/{id}",
@@ -58,10 +60,12 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Org]{
 		}
 		maySend = *in.MaySend
 	}
+
 	f := h.Amend(tx, in.Version, func() *fault.Fault {
 		h.Name, h.Slug, h.MaySend = in.Name.Or(h.Name), in.Slug.Or(h.Slug), maySend
 		h.OwnsObjects = optional.Or(in.OwnsObjects, h.OwnsObjects)
 		h.RestrictsGuests = !optional.Or(in.GuestsCreate, !h.RestrictsGuests)
+		h.RefusesPersonal = !optional.Or(in.PersonalObjects, !h.RefusesPersonal)
 		return nil
 	})
 	if f != nil {
