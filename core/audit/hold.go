@@ -45,6 +45,7 @@ type Hold struct {
 	ReleasedBy urn.ID     `cbor:"11,keyasint,omitempty" json:"released_by,omitempty" doc:"the principal that released the hold"`
 	// Warnings are set in the reply of Place only. The pointer keeps holds comparable.
 	Warnings *[]string `cbor:"-" json:"warnings,omitempty" doc:"after hold.place: the fields that name nothing in this cluster"`
+	op.Examined
 }
 
 var holdRows = state.TableOn(key.AuditHold, func(h *Hold) []any { return []any{h.Name} })
@@ -132,6 +133,7 @@ type PlaceInput struct {
 	ScopeID  urn.ID     `json:"scope_id,omitempty" op:"filter,compared,max=128" doc:"hold only entries of this scope"`
 	Since    state.Time `json:"since,omitzero" doc:"hold only entries from this time on"`
 	Until    state.Time `json:"until,omitzero" doc:"hold only entries up to this time"`
+	op.Strictness
 }
 
 var exampleHold = Hold{

@@ -57,6 +57,7 @@ type Environment struct {
 	EndReason     string     `cbor:"5,keyasint,omitempty" json:"end_reason,omitempty" doc:"discarded or expired; absent unless the status is discarded"`
 	Snapshots     []Snapshot `cbor:"6,keyasint,omitempty" json:"snapshots,omitzero" doc:"the newest 100 snapshots, oldest first; absent in lists"`
 	Branch        bool       `cbor:"7,keyasint,omitempty" json:"branch,omitempty" doc:"true for a branch, in which outside objects can be changed as drafts"`
+	op.Examined
 }
 
 // Columns implements op.Tabular.

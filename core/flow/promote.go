@@ -68,6 +68,7 @@ type Promotions struct {
 
 	HasMore    bool   `json:"has_more,omitempty" doc:"with all: whether objects may be left; repeat the request with next_cursor"`
 	NextCursor urn.ID `json:"next_cursor,omitempty" doc:"cursor for the next objects"`
+	op.Examined
 }
 
 // Promote takes objects out of their environment.

@@ -51,7 +51,7 @@ func ofContract(v *op.View, c *contract.Contract, withReferences bool) []finding
 		found = append(found, ofReferences(v, c)...)
 	}
 
-	return append(found, ofMembersObjects(v, c.OrgID, "contract")...)
+	return append(found, ofOwnership(v, c.OrgID, "the contract does not cover them")...)
 }
 
 // ofContractType is ofType for the type of a contract. Of two contracts for similar types, it suspects the later one,

@@ -5,21 +5,38 @@
 package guards
 
 import (
+	"slices"
+
+	"github.com/weir-store/weir/core/audit"
+	"github.com/weir-store/weir/core/audit/reads"
 	"github.com/weir-store/weir/core/objects/unique"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/registry/contract"
 	"github.com/weir-store/weir/core/rules"
+	"github.com/weir-store/weir/core/rules/quota"
+	"github.com/weir-store/weir/core/rules/ratelimit"
 )
 
 // finding is a short name for the result of each function here.
 type finding = op.GuardFinding
 
-// Examiners returns the op.Wiring.Examiners of the commands that create, change or bind a guard.
+// Examiners returns the op.Wiring.Examiners of the commands that create, change or bind a guard, or share objects.
 func Examiners() []op.Examiner {
-	return []op.Examiner{
-		op.Examine(contract.Set, ofContractSet),
-		op.Examine(unique.Create, ofUniqueCreate),
-		op.Examine(rules.Create, func(v *op.View, _ rules.CreateInput, out rules.Rule) []finding { return OfRule(v, out.ID) }),
-		op.Examine(rules.Update, func(v *op.View, _ rules.UpdateInput, out rules.Rule) []finding { return OfRule(v, out.ID) }),
-	}
+	return slices.Concat(shareExaminers(), []op.Examiner{
+		examine(contract.Set, ofContractSet),
+		examine(unique.Create, ofUniqueCreate),
+		examine(rules.Create, func(v *op.View, _ rules.CreateInput, out rules.Rule) []finding { return OfRule(v, out.ID) }),
+		examine(rules.Update, func(v *op.View, _ rules.UpdateInput, out rules.Rule) []finding { return OfRule(v, out.ID) }),
+		examine(quota.Set, ofQuotas),
+		examine(ratelimit.Set, ofLimit),
+		examine(reads.SetPolicy, ofReadPolicy),
+		examine(audit.Place, ofHold),
+	})
+}
+
+// examine is op.Examine for the command of a guard. It adds the findings of the guard's organization.
+func examine[In, Out any](c op.Command[In, Out], find func(v *op.View, in In, out Out) []finding) op.Examiner {
+	return op.Examine(c, func(v *op.View, in In, out Out) []finding {
+		return slices.Concat(find(v, in, out), ofOrg(v, orgOfGuard(v, in, out)))
+	})
 }

@@ -7,9 +7,6 @@ import (
 	"github.com/weir-store/weir/core/datapath"
 	"github.com/weir-store/weir/core/objects/unique"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/system"
-	"github.com/weir-store/weir/core/tenancy"
-	"github.com/weir-store/weir/core/urn"
 )
 
 // OfUnique returns the findings of a unique constraint that the caller may read.
@@ -31,7 +28,7 @@ func OfUnique(v *op.View, c *unique.Constraint) []finding {
 		})
 	}
 
-	return append(found, ofMembersObjects(v, c.OrgID, "constraint")...)
+	return append(found, ofOwnership(v, c.OrgID, "the constraint does not cover them")...)
 }
 
 // ofUniqueCreate returns the findings of unique.create. They do not depend on how far the build has come since.
@@ -72,20 +69,4 @@ func (f *fields) checkScalar(names []string, pointer string) []finding {
 	}
 
 	return nil
-}
-
-// ofMembersObjects returns a finding if new objects of an organization's members are personal by default, and so are
-// not covered by its contracts and constraints. noun names the guard.
-func ofMembersObjects(v *op.View, org urn.ID, noun string) []finding {
-	h, ok := tenancy.Find(v, org)
-	if !ok || h.OwnsObjects || system.LimitsOf(v).RequireOrg {
-		return nil
-	}
-
-	return []finding{{
-		Code: "owns-objects-off",
-		Detail: "owns_objects is off, so objects that members create without naming the organization are personal, " +
-			"and the " + noun + " does not cover them",
-		Fix: "turn it on with org.update",
-	}}
 }

@@ -63,6 +63,15 @@ type Outcome struct {
 	NextCursor       string        `json:"next_cursor,omitempty" doc:"cursor for the next changes"`
 	Remaining        uint64        `json:"remaining,omitempty" doc:"the number of changes that are left; at most 10,000 are counted"`
 	Warnings         []string      `json:"warnings,omitempty" doc:"effects that the lists do not show: files that stay as they are, a cascade that a deletion starts, or public referrers that return or stay deleted"`
+	op.Examined
+}
+
+// SetFindings replaces the findings, and repeats them in the warnings.
+func (o *Outcome) SetFindings(all []op.GuardFinding) {
+	o.Examined.SetFindings(all)
+	for _, f := range all {
+		o.Warnings = append(o.Warnings, f.Warning())
+	}
 }
 
 // Range is a range of audit entries whose changes to one entity were rolled back.

@@ -42,6 +42,7 @@ type Policy struct {
 	Scopes    uint64     `cbor:"5,keyasint,omitempty" json:"-"`
 	ChangedAt state.Time `cbor:"6,keyasint" json:"changed_at" doc:"time of the last change"`
 	ChangedBy urn.ID     `cbor:"7,keyasint" json:"changed_by" doc:"the principal that made the last change"`
+	op.Examined
 }
 
 var policies = state.NewTable(state.Spec[Policy]{
@@ -216,6 +217,7 @@ type SetPolicyInput struct {
 	Type    string `json:"type,omitempty" op:"filter,compared=object_type,max=128" doc:"reads of objects of this type; set either type, scope_id, or neither for the whole cluster"`
 	ScopeID urn.ID `json:"scope_id,omitempty" op:"id=scp|org" doc:"reads that are allowed through this scope"`
 	Mode    string `json:"mode" op:"required,enum=strict|batched|off|default" doc:"strict: the response waits until the read is recorded; batched: reads are recorded shortly after the response; off: not recorded; default: the mode of the cluster"`
+	op.Strictness
 }
 
 // SetPolicy sets how reads are recorded. Reads of secrets, blobs and the trail itself, and

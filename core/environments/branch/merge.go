@@ -84,6 +84,7 @@ type Merged struct {
 	Items  []MergeResult   `json:"items" doc:"the results, in the order of the request"`
 	DryRun bool            `json:"dry_run" doc:"whether this was a dry run, which changes nothing"`
 	Public *tenancy.Public `json:"public,omitempty" doc:"the public access of scope_id, by which others than its members read the new objects; absent if it has none"`
+	op.Examined
 }
 
 // Merge makes reviewed changes of a branch live.

@@ -47,6 +47,7 @@ type Quotas struct {
 	Items    []Quota  `json:"quotas" doc:"one item per built-in metric, and one per other limit of the plan"`
 	Version  uint64   `json:"version" doc:"increased by each change; 0 if no quota was ever set"`
 	Warnings []string `json:"warnings,omitempty" doc:"in the answer of quota.set: why the quotas may not cover all objects of the members"`
+	op.Examined
 }
 
 // ETagVersion returns the version for the ETag header.
@@ -126,6 +127,7 @@ type SetInput struct {
 	Version       uint64 `json:"version,omitempty" op:"min=1" doc:"the expected current version; the request fails if it has changed"`
 	// Soft is sorted in the order of metrics.
 	Soft []string `json:"soft,omitempty" op:"max=6,enum=members|invitations|keys|objects|stored_objects|stored_bytes,schema=2,since=5" doc:"metrics whose quota only causes a warning; none when absent"`
+	op.Strictness
 }
 
 // check rejects soft metrics without a quota, and sorts the list.

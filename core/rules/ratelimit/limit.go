@@ -8,6 +8,7 @@ import (
 
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
@@ -38,6 +39,7 @@ type Limit struct {
 	ChangedAt   state.Time `cbor:"8,keyasint" json:"changed_at" doc:"when the limit was set"`
 	ChangedBy   urn.ID     `cbor:"9,keyasint" json:"changed_by" doc:"the principal that set the limit; empty if you cannot change it"`
 	Version     uint64     `cbor:"10,keyasint" json:"version" doc:"increased by each change; 0 for a default limit"`
+	op.Examined
 }
 
 // defaultLimits are the default limits for callers without a credential who register, log in,
@@ -47,6 +49,11 @@ var defaultLimits = []Limit{
 	{Name: "auth", Units: 3000, Window: 60, Operation: "auth.*", ChangedBy: op.System},
 	{Name: "oidc", Units: 3000, Window: 60, Operation: "oidc.*", ChangedBy: op.System},
 	{Name: "visitors", Units: 3000, Window: 60, Class: op.ClassVisitor, ChangedBy: op.System},
+}
+
+// Default returns the default limit with a name.
+func Default(name string) (Limit, bool) {
+	return slicesx.Find(defaultLimits, func(l Limit) bool { return l.Name == name })
 }
 
 // AppliesTo reports whether the limit applies to an operation. auth.* includes the registration of OAuth clients, but not

@@ -24,6 +24,7 @@ type SetInput struct {
 	OrgID       urn.ID `json:"org_id,omitempty" op:"id=org" doc:"only calls of members of this organization, who share the limit"`
 	PrincipalID urn.ID `json:"principal_id,omitempty" op:"id=principal" doc:"only calls of this principal"`
 	Version     uint64 `json:"version,omitempty" op:"min=1" doc:"the expected current version; the request fails if it has changed"`
+	op.Strictness
 }
 
 // Set creates, replaces or disables a limit.
