@@ -43,9 +43,14 @@ func newBatch(target *remote.Target) *cobra.Command {
 		if err != nil {
 			return &failure.CallError{RequestID: call.RequestID, IdempotencyKey: call.IdempotencyKey, Err: err}
 		}
+
 		verbs.Warn(c, reply)
 		verbs.WarnOfResults(c, reply)
 		verbs.NoteShares(c, reply)
+		if target.Output == output.Table {
+			reply.Output = verbs.WithoutFindings(reply.Output)
+		}
+
 		return output.IgnoreNoID(verbs.Show(c.OutOrStdout(), target.Output, reply, output.Layout{}))
 	}
 	return c

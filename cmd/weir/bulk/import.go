@@ -154,6 +154,7 @@ func (o *importOptions) run(c *cobra.Command, path string, target *remote.Target
 
 	progress.Clear()
 	verbs.NotePublic(c, s.public.Load())
+	verbs.WarnOf(c, s.findings.Load())
 	if err == nil && o.input.DryRun && o.input.Key != "" {
 		err = r.findRepeatedKeys(o.input.Key)
 	}

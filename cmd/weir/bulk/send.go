@@ -14,11 +14,13 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/weir-store/weir/cmd/weir/terminal"
+	"github.com/weir-store/weir/cmd/weir/verbs"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/portable"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/datafile"
@@ -46,6 +48,8 @@ type sender struct {
 	fresh atomic.Int64
 	// public is the public access of a scope that objects are shared into, if it has any.
 	public atomic.Pointer[tenancy.Public]
+	// findings come from the last call that had any. They are printed once, and not for each row.
+	findings atomic.Pointer[[]op.GuardFinding]
 }
 
 // row is a record with its result. The status is empty while it has none.
@@ -259,11 +263,17 @@ func (s *sender) importRows(ctx context.Context, rows []*row, name string, offse
 	case len(out.Items) != len(rows):
 		return errors.New("the response does not have one result for each item")
 	}
+
 	if out.Public != nil {
 		s.public.Store(out.Public)
 	}
+	if out.Findings != nil {
+		s.findings.Store(out.Findings)
+	}
+
 	for i, r := range rows {
 		r.ImportResult = out.Items[i]
+		r.Warning = verbs.OwnWarning(r.Warning, optional.Or(out.Findings, nil))
 		if r.Status == portable.Failed {
 			continue
 		}

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 )
 
 // examined is an output, or a result of a batch, with the findings of a guard.
@@ -19,8 +20,8 @@ type examined struct {
 	} `json:"findings"`
 }
 
-// warnOfFindings prints the findings in an answer, or in the results of a batch. It adds their problems to printed, since the
-// field warnings repeats some of them.
+// warnOfFindings prints the findings in an answer, or in the results of a batch. It adds their problems to printed,
+// since the field warnings repeats some of them.
 func warnOfFindings(c *cobra.Command, reply *op.Reply, printed map[string]bool) {
 	var answer struct {
 		examined
@@ -33,12 +34,19 @@ func warnOfFindings(c *cobra.Command, reply *op.Reply, printed map[string]bool) 
 
 	for _, result := range append(answer.Results, answer.examined) {
 		for _, x := range result.Findings {
-			text := x.Detail + "; " + x.Fix
+			text := x.Warning()
 			if x.Pointer != nil && !printed[text] {
-				printWarning(c, fmt.Sprintf("%s (%s)", text, x.Code))
+				WarnOf(c, &[]op.GuardFinding{x.GuardFinding})
 			}
 
 			printed[text] = true
 		}
+	}
+}
+
+// WarnOf prints the findings of an output, which may be nil.
+func WarnOf(c *cobra.Command, found *[]op.GuardFinding) {
+	for _, f := range optional.Or(found, nil) {
+		printWarning(c, fmt.Sprintf("%s (%s)", f.Warning(), f.Code))
 	}
 }

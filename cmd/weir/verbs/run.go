@@ -156,6 +156,9 @@ func (v *verb) once(ctx context.Context, c *cobra.Command, runner op.Runner, cal
 	if v.printer != nil && call.Items == nil {
 		return v.printer(c, reply.Output)
 	}
+	if v.op.Kind == op.KindCommand && v.target.Output == output.Table {
+		reply.Output = WithoutFindings(reply.Output)
+	}
 	if v.shorten != nil && v.target.Output == output.Table {
 		if reply.Output, err = v.shorten(c, reply.Output); err != nil {
 			return err
@@ -235,7 +238,7 @@ func WarnOfResults(c *cobra.Command, reply *op.Reply) {
 			Warning string `json:"warning"`
 		} `json:"results"`
 	}
-	if !bytes.Contains(reply.Output, []byte(`"warning"`)) || json.Unmarshal(reply.Output, &batch) != nil {
+	if !bytes.Contains(reply.Output, []byte(`"warning"`)) || json.Unmarshal(WithoutFindings(reply.Output), &batch) != nil {
 		return
 	}
 	for i, r := range batch.Results {
