@@ -19,8 +19,9 @@ func TestOwnerRemovesTheObjectOfAMember(t *testing.T) {
 	p.waitText("h1", "Initech")
 
 	id := owner.items(t, "/v1/scopes")[0]["id"].(string)
-	if org := owner.must(t, "GET", "/v1/orgs/"+id, nil); org["owns_objects"] != true || org["guests_create"] != false {
-		t.Fatalf("the new organization is %v, want owns_objects without guests_create", org)
+	org := owner.must(t, "GET", "/v1/orgs/"+id, nil)
+	if org["owns_objects"] != true || org["guests_create"] != false || org["personal_objects"] != false {
+		t.Fatalf("the new organization is %v, want owns_objects without guests_create and personal_objects", org)
 	}
 	owner.must(t, "POST", "/v1/orgs/"+id+"/members", object{"usr_id": member.id, "role": "member"})
 	member.must(t, "POST", "/v1/offers/"+member.items(t, "/v1/offers")[0]["id"].(string)+"/accept", nil)

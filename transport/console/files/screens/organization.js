@@ -35,7 +35,8 @@ export default async function organization(screen) {
       beside: [status(o.frozen ? "frozen" : o.status), actions(invite, [recordCommands("org", o, rights, name, /^(scope|invitation|setting|channel)\.|transfer_ownership/), leave])],
     }),
     facts(["ID", idText(id, { full: true })], ["Slug", o.slug], ["Your role", role && [role, nowMark()]], ["Owns the objects of members", o.owns_objects ? "yes" : "no"],
-      ["Guests can create objects", o.guests_create === false ? "no" : "yes"], ["Created", ago(o.created_at)]),
+      ["Guests can create objects", o.guests_create === false ? "no" : "yes"],
+      ["Accepts personal objects", o.personal_objects === false ? "no" : "yes"], ["Created", ago(o.created_at)]),
     tabs("Parts of the organization", {
       Members: () => (sees ? members(screen, rights, true) : empty("Guests do not see the members.")),
       Invitations: rights.has("invitation.list") && (() => region(signal, () => listing(screen, "invitation.list", { fixed: { id }, empty: "No user was invited yet." }))),

@@ -30,6 +30,8 @@ export default async function organizations(screen) {
   });
   return [screen.header("Organizations", {
     below: "An organization has members, teams and projects.",
-    beside: actions(command("New organization", "org.create", { shown: "name", values: { guests_create: false }, newer: "guests_create" }, "primary")),
+    beside: actions(command("New organization", "org.create", {
+      shown: "name", values: { guests_create: false, personal_objects: false }, newer: "personal_objects guests_create",
+    }, "primary")),
   }), list];
 }

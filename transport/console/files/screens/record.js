@@ -6,6 +6,7 @@ import { load } from "../openapi.js";
 import { traitsOf } from "../traits.js";
 import { actions, commandButtons, recordCommands, selectedOrg } from "../ui/actions.js";
 import { h, nodes } from "../ui/dom.js";
+import { askForFindings, findingNotes, findingsOf } from "../ui/findings.js";
 import { historyOf } from "../ui/history.js";
 import { listing, nameOfRecord } from "../ui/listing.js";
 import { region } from "../ui/states.js";
@@ -31,7 +32,7 @@ export default async function record(screen, add) {
   if (Object.values(keys).some((key) => /^\.*$/.test(key))) throw new Problem(404, {});
   const context = fields.some((f) => f.name === "scope_id") && param("scope_id") ? { scope_id: param("scope_id") } : {};
   /** @type {Row} */
-  const r = await screen.call(get.name, { ...keys, ...context });
+  const r = await screen.call(get.name, { ...keys, ...context, ...askForFindings({ fields }) });
   const name = nameOfRecord(r);
   const byID = path.length === 1 && get.prefixes.length > 0;
   // The commands of a record with a name run on its scope, or on no record.
@@ -51,9 +52,10 @@ export default async function record(screen, add) {
       above: h("a", { href: href(destination.path, "", { id: path.length > 1 ? keys.id : r.target_id, ...context }) }, destination.title),
       beside: [state && status(state), actions([main, edit], commands.filter((button) => button !== edit))],
     }),
+    findingNotes(r),
     tabs("Parts of the record", {
       ...own,
-      [own ? "Details" : "Overview"]: () => recordView(r, /^(name|status|lifecycle)$/),
+      [own ? "Details" : "Overview"]: () => recordView(r, findingsOf(r).length > 0 ? /^(name|status|lifecycle|findings)$/ : /^(name|status|lifecycle)$/),
       ...Object.fromEntries(lists.map((o) => [words(o.verb === "list" ? o.noun + "s" : o.verb), () => region(screen.signal, async (signal) => {
         if (o.kind === "l") return listing(screen, o.name, { fixed: { ...keys, ...context }, parent: name });
         await load(o.name);

@@ -1,7 +1,9 @@
 import { rightsOn } from "../available.js";
 import { principals, recordLink, scopes } from "../names.js";
+import { load } from "../openapi.js";
 import { actions, command, menuColumn, recordCommands } from "../ui/actions.js";
 import { facts, h, section } from "../ui/dom.js";
+import { askForFindings, findingNotes } from "../ui/findings.js";
 import { List } from "../ui/table.js";
 import { ago, idText, json, number, status } from "../ui/text.js";
 import { href } from "../url.js";
@@ -11,12 +13,13 @@ const controlsAccess = /^(access|sharing|visibility|ownership|constraint)$/;
 /** @param {View} screen */
 export default async function rule(screen) {
   const { id, signal } = screen;
-  const r = await screen.call("rule.get", { id });
+  const r = await screen.call("rule.get", { id, ...askForFindings(await load("rule.get")) });
   const rights = await rightsOn(id, signal);
   const { paths, unless_member_of: exempt } = /** @type {{paths?: string[], unless_member_of?: string}} */ (controlsAccess.test(r.rule_type) ? r.conditions : {});
   return [
     screen.header(r.name, { above: h("a", { href: href("rules") }, "Rules"), below: r.description && h("bdi", {}, r.description),
       beside: [status(r.lifecycle), actions(undefined, recordCommands("rule", r, rights, r.name, /unbind/))] }),
+    findingNotes(r),
     facts(["ID", idText(id, { full: true })], ["Effect", status(r.effect)], ["Type", r.rule_type], ["Priority", number(r.priority)], ["Scope", r.scope_id && scopes.link(r.scope_id)],
       ["Object", r.object_id && recordLink(r.object_id, "object")],
       ["Protected fields", paths && h("code", {}, paths.join(", "))], ["Exempt", exempt && ["Members of ", scopes.link(exempt)]], ["Created", [ago(r.created_at), " by ", principals.link(r.created_by)]]),

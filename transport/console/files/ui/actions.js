@@ -100,7 +100,8 @@ export function openTask(title, render, { keepsBand = false } = {}) {
  * @param {string} name
  */
 const loadForm = (name) =>
-  Promise.all([load(name), import("./command.js"), import("./cascades.js"), import("./reasons.js"), import("./secret.js"), import("./values.js")]);
+  Promise.all([load(name), import("./command.js"), import("./cascades.js"), import("./reasons.js"), import("./secret.js"), import("./values.js"),
+    import("./findings.js")]);
 
 /**
  * @param {string} name
@@ -109,13 +110,14 @@ const loadForm = (name) =>
 export function openCommand(name, { title = titleOfCommand(name), intro, show, next, prepare, ...preset }) {
   openTask(title, async (dialog, signal) => {
     const [loaded, prepared] = await Promise.all([loadForm(name), prepare?.()]);
-    const [o, { CommandForm }, { cascadeWarning }, { readersOf }, { shownOnce }, { resultView }] = loaded;
+    const [o, { CommandForm }, { cascadeWarning }, { readersOf }, { shownOnce }, { resultView }, { findingsOf, warningsOf }] = loaded;
     const form = new CommandForm(o, { action: title, org: selectedOrg(), ...preset, ...prepared }, signal, ({ result, request }) => {
       const leaves = traitsOf(name).leaves && href(currentPath().split("/")[1]);
       const address = next?.(result) ?? (leaves || (o.path.length === 0 && addressOf(result)) || "");
-      const warnings = [result?.warnings ?? result?.warning ?? []].flat().filter((text) => typeof text === "string").map((text) => [" ", sentence(text)]);
+      const warnings = warningsOf(result).map((text) => [" ", sentence(text)]);
       const published = result?.public?.read && ` The scope is public: ${readersOf(result.public)} can read its objects.`;
-      const finish = () => changed([h("strong", {}, title), `: ${traitsOf(name).outcome ?? "done"}.`, warnings, published, result?.still_by?.length > 0 && " The principal is still a member through a team."], request, address);
+      const finish = () => changed([h("strong", {}, title), `: ${traitsOf(name).outcome ?? "done"}.`, warnings, published, result?.still_by?.length > 0 && " The principal is still a member through a team."], request, address,
+        { tone: findingsOf(result).length > 0 ? "warning" : "ok" });
       const { secrets, rest } = resultView(o, result);
       const content = nodes(show?.(result) ?? (secrets.length > 0 ? [secrets, shownOnce()] : (result?.dry_run || result?.has_more || result?.skipped?.length > 0 || o.kind !== "c") && rest));
       if (content.length === 0) return [dialog.close(), finish()];

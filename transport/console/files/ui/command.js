@@ -19,7 +19,7 @@ import { forgetChanges } from "./unsaved.js";
  * @typedef {object} Preset
  * @property {Input} [fixed] members without a control
  * @property {Input} [values] the first values of controls
- * @property {string} [newer] a member of values that needs a recent feature level; it is reset if the cluster refuses it
+ * @property {string} [newer] members of values that need a recent feature level, the newest first and separated by spaces; each refusal resets one
  * @property {string} [shown] optional members that are not folded, separated by spaces
  * @property {Record<string, string>} [labels]
  * @property {Record<string, (field: import("../openapi.js").Field, signal: AbortSignal) => Control>} [controls] replace the generated ones
@@ -306,14 +306,15 @@ export class CommandForm {
       return await (this.o.fields.some((f) => f.name === "cursor") ? allSteps(step) : step({}, 0));
     } catch (error) {
       const tooNew = switchesOf(name).find((member) => members[member] !== undefined && isTooNew(error, member));
-      if (!tooNew || this.#hasNewerValue()) throw error;
+      if (!tooNew || this.#newerControl()) throw error;
       return this.#call(name, { ...members, [tooNew]: undefined }, { ...options, idempotencyKey: key && `${key}-${tooNew}` });
     }
   }
 
-  /** Reports whether the control of Preset.newer has a value, which is then the likelier cause of a refusal. */
-  #hasNewerValue() {
-    return this.controls.some((c) => c.field.name === this.preset.newer && c.text() !== "");
+  /** Returns the first control of Preset.newer that has a value, which is then the likelier cause of a refusal. */
+  #newerControl() {
+    const names = this.preset.newer ? this.preset.newer.split(" ") : [];
+    return names.map((name) => this.controls.find((c) => c.field.name === name && c.text() !== "")).find(Boolean);
   }
 
   /** @param {unknown} error */
@@ -332,7 +333,7 @@ export class CommandForm {
       fill(this.#message, messageOf(error));
       this.#message.scrollIntoView({ block: "nearest" });
     }
-    const unsupported = code === "feature-level" && this.controls.find((c) => c.field.name === this.preset.newer);
+    const unsupported = code === "feature-level" && this.#newerControl();
     if (unsupported) {
       unsupported.write(undefined);
       fill(this.#message, `The cluster's feature level has no ${unsupported.field.name} yet, so that field was reset. Submit the form again.`);

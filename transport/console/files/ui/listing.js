@@ -7,6 +7,7 @@ import { traitsOf } from "../traits.js";
 import { href, param, update } from "../url.js";
 import { commandButtons, menuColumn, openTask } from "./actions.js";
 import { button } from "./dom.js";
+import { askForFindings, findingColumns } from "./findings.js";
 import { field, filterBar, Filters } from "./form.js";
 import { fitsID, idWidget, labelOf } from "./inputs.js";
 import { List } from "./table.js";
@@ -66,14 +67,14 @@ function filterOf({ name, schema, description }, label, filters, signal) {
 export async function listing(screen, name, { fixed = {}, columns = traitsOf(name).columns, short = false, empty, parent, buttons, menu } = {}) {
   const [o, traits] = [await load(name), traitsOf(name)];
   const oversees = (/** @type {string} */ text) => text.includes("also") && (holds("cluster.admin") || (/organization/.test(text) && inOrg(/^owner$/)));
-  const fields = short ? [] : o.fields.filter((f) => !(f.name in fixed) && !/^(accepted|own|filter|include|owned_only|environment_id|offset|search_in|(expand_)?fields|expand|referrers|\w+_(after|before))$/.test(f.name)
+  const fields = short ? [] : o.fields.filter((f) => !(f.name in fixed) && !/^(accepted|own|findings|filter|include|owned_only|environment_id|offset|search_in|(expand_)?fields|expand|referrers|\w+_(after|before))$/.test(f.name)
     && (f.name !== "order" || f.schema.enum) && (f.name !== "all" || oversees(f.description)));
   const needsScope = traits.needsScope?.();
   const needed = fields.filter((f) => f.required || (needsScope && f.name === "scope_id"));
   const org = me.tenants.find((t) => admins.test(t.role) && [t.id, ""].includes(param("org")))?.id;
   for (const f of needed) if (!param(f.name) && f.schema["x-prefixes"]?.includes("org")) update({ [f.name]: org });
   const missing = () => needed.find((f) => !param(f.name));
-  const input = () => ({ ...Object.fromEntries(fields.map((f) => [f.name, param(f.name)])), ...fixed });
+  const input = () => ({ ...Object.fromEntries(fields.map((f) => [f.name, param(f.name)])), ...askForFindings(o), ...fixed });
 
   const shown = destinations.find((d) => d.list === (traits.rowsOf ?? name));
   const get = shown && getOf(shown);
@@ -131,7 +132,7 @@ export async function listing(screen, name, { fixed = {}, columns = traitsOf(nam
       if (items.length > 0 && hasMenu(items[0]) && !param("at")) await rights.load(items.flatMap(rowMenu.ids), signal);
       return { items, has_more: !!page.has_more, next_cursor: page.next_cursor ?? null };
     },
-    columns: (items) => [...columnsFor(items, columns, !!link(items[0])), ...lastColumns(items[0])],
+    columns: (items) => [...columnsFor(items, columns, !!link(items[0])), ...findingColumns(items), ...lastColumns(items[0])],
     empty: () => {
       const f = missing();
       if (f) return `Select the ${labelOf(f, o.noun).toLowerCase()} above.`;
