@@ -35,7 +35,10 @@ def seed(store: weir.testing.Store) -> None:
 
     ann, bob = register("Ann Archer", "ann@acme.example"), register("Bob Baker", "bob@acme.example")
     gina, carl = register("Gina Green", "gina@globex.example"), register("Carl Cole", "carl@contractor.example")
-    acme, globex = (store.root.acting_as(user).org.create(name=name)["org"]["id"] for user, name in ((ann, "Acme"), (gina, "Globex")))
+    acme, globex = (
+        store.root.acting_as(user).org.create(name=name, owns_objects=True, personal_objects=False)["org"]["id"]
+        for user, name in ((ann, "Acme"), (gina, "Globex"))
+    )
     for owner, company, user, role in (ann, acme, bob, "member"), (ann, acme, carl, "guest"), (gina, globex, carl, "guest"):
         store.root.acting_as(owner).org.add_member(company, usr_id=user, role=role)
     shop, payroll = project(ann, acme, "Web shop", {bob: "admin", carl: "editor"}), project(ann, acme, "Payroll", {bob: "viewer"})
