@@ -23,3 +23,19 @@ func TestListsPrintFindingsOnRequest(t *testing.T) {
 		}
 	}
 }
+
+func TestProblemsOfContractsArePrintedOnce(t *testing.T) {
+	s := testkit.New(t)
+	root := &desk{t: t, store: s, token: s.Root}
+	root.run(`contract set article --schema {}`)
+
+	for _, test := range []struct{ command, problem string }{
+		{`contract set * --schema {}`, "is not a wildcard"},
+		{`contract set comment --schema {} --references [{"path":"data.a","type":"articles"}]`, "target type articles"},
+		{`contract get comment --findings`, "target type articles"},
+	} {
+		if out := root.run(test.command); strings.Count(out, test.problem) != 1 {
+			t.Errorf("weir %s printed\n%s\nwant %q once", test.command, out, test.problem)
+		}
+	}
+}

@@ -73,6 +73,11 @@ func OwnWarning(warning string, found []op.GuardFinding) string {
 		if rest, ok := strings.CutSuffix(warning, f.Warning()); ok {
 			warning = strings.TrimSuffix(rest, "; ")
 		}
+
+		// The warning of contract.set about the target of a reference has the same problem, with a vaguer fix.
+		if strings.HasPrefix(f.Code, "type-") && strings.HasPrefix(warning, f.Detail+"; ") {
+			return ""
+		}
 	}
 
 	return warning

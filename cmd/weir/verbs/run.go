@@ -156,7 +156,7 @@ func (v *verb) once(ctx context.Context, c *cobra.Command, runner op.Runner, cal
 	if v.printer != nil && call.Items == nil {
 		return v.printer(c, reply.Output)
 	}
-	if v.op.Kind == op.KindCommand && v.target.Output == output.Table {
+	if (v.op.Kind == op.KindCommand || v.op.HasFindings) && v.target.Output == output.Table {
 		reply.Output = WithoutFindings(reply.Output)
 	}
 	if v.shorten != nil && v.target.Output == output.Table {
