@@ -39,6 +39,11 @@ func TestObjectAppendJSON(t *testing.T) {
 					v.Field(field).SetString(text)
 				}
 			}
+
+			if i%2 == 0 {
+				o.Findings = &[]op.GuardFinding{{Code: text, Detail: text}}
+			}
+
 			page := op.NewPage([]objects.Object{o, o}[:i%3], op.Cursor(text))
 			page.Included = o.Included
 			type extended struct {
@@ -63,7 +68,7 @@ func TestObjectAppendJSON(t *testing.T) {
 
 // A new field must also be encoded.
 func TestObjectAppendJSONWritesAllFields(t *testing.T) {
-	if n := reflect.TypeFor[objects.Object]().NumField(); n != 26 {
-		t.Errorf("an object has %d members, and AppendJSON writes 26", n)
+	if n := reflect.TypeFor[objects.Object]().NumField(); n != 27 {
+		t.Errorf("an object has %d members, and AppendJSON writes 27", n)
 	}
 }
