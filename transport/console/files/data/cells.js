@@ -6,7 +6,7 @@ import { ago, clock, day, shortID, status, timeText } from "../ui/text.js";
 import { isInstant } from "../ui/zone.js";
 import { href } from "../url.js";
 import { isReference, titleKey, valueOf } from "./columns.js";
-import { kindOf, literalOf, namesOf } from "./fields.js";
+import { hiddenNames, kindOf, literalOf, namesOf } from "./fields.js";
 import { having } from "./filter.js";
 
 /** @typedef {import("./columns.js").DataColumn} DataColumn */
@@ -58,7 +58,7 @@ export const addressOf = (o, { branch, environment_id: id }) => href("objects", 
 export function isHidden(o, path) {
   if (!o.redacted || !path.startsWith("data.")) return false;
   const names = namesOf(path);
-  return o.redacted.some((hidden) => hidden.replaceAll("[*]", "").split(".").every((name, i) => i >= names.length || name === names[i]));
+  return hiddenNames(o.redacted).some((hidden) => hidden.every((name, i) => i >= names.length || name === names[i]));
 }
 
 /** @param {DataColumn} column */

@@ -45,6 +45,16 @@ export function namesOf(path) {
 }
 
 /**
+ * Returns the members below data that the paths in the member redacted can name. Such a path can omit data, or have it.
+ * @param {string[]} redacted
+ * @returns {string[][]}
+ */
+export const hiddenNames = (redacted) => redacted.flatMap((path) => {
+  const plain = path.replaceAll("[*]", "");
+  return [plain.split("."), namesOf(plain.startsWith("data.") ? plain : `data.${plain}`)];
+});
+
+/**
  * Returns a value as a filter writes it. A number keeps its digits.
  * @param {unknown} value
  */
@@ -198,7 +208,7 @@ function withNullAt(value, names) {
  * @param {{data?: unknown, redacted?: string[]}} o
  */
 export const sampleOf = ({ data, redacted = [] }) =>
-  redacted.reduce((value, path) => withNullAt(value, path.split(".")), data);
+  hiddenNames(redacted).reduce(withNullAt, data);
 
 /**
  * Returns the fields that some contracts declare, and then the further members of some data.

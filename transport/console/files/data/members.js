@@ -4,7 +4,7 @@ import { button, fill, h } from "../ui/dom.js";
 import { describeMistake, Mistakes, mistakesOf } from "../ui/inputs.js";
 import { sentence } from "../ui/text.js";
 import { zoneName } from "../ui/zone.js";
-import { fieldOfValue, valueAt } from "./fields.js";
+import { fieldOfValue, hiddenNames, valueAt } from "./fields.js";
 import { jsonWidget, kindFor, singleWidget } from "./widgets.js";
 
 /** @typedef {import("./fields.js").DataField} DataField */
@@ -177,9 +177,9 @@ function blankChoice(field, value) {
  * @param {DataField} field
  * @param {string[]} [hidden]
  */
-const isHidden = ({ names }, hidden = []) => hidden.some((path) => {
-  const parts = path.split("[")[0].split(".");
-  return parts.length === names.length && parts.every((part, i) => part === names[i]);
+const isHidden = ({ names, kind }, hidden = []) => hiddenNames(hidden).some((parts) => {
+  const covers = parts.length === names.length || (parts.length > names.length && kind === "list");
+  return covers && names.every((name, i) => name === parts[i]);
 });
 
 let members = 0;
