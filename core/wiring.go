@@ -80,6 +80,7 @@ type Wiring struct {
 	Relation      relation.Wiring
 	Auth          auth.Wiring
 	Retain        retain.Wiring
+	Rules         rules.Wiring
 	Audit         audit.Wiring
 	Agent         agent.Wiring
 	Secrets       secrets.Wiring
@@ -117,6 +118,7 @@ func NewWiring() Wiring {
 		Relation:   relation.Wiring{GivesAccess: []func(state.View, urn.ID) bool{tenancy.GivesAccess, tuple.GivesAccess}},
 		Auth:       auth.Wiring{RemoveProviders: oidc.RemoveSome},
 		Retain:     retain.Wiring{Changed: lifecycle.Reschedule},
+		Rules:      rules.Wiring{Examine: guards.ExamineRules},
 		Audit:      audit.Wiring{Discarding: []func(*op.Tx, *chain.Entry){connector.ForgetStatement, exchange.ForgetBatch}},
 		Agent:      agent.Wiring{CreateBranch: environments.CreateBranch, DiscardUnusedBranch: environments.DiscardUnusedBranch},
 		Secrets:    secrets.Wiring{Changed: rotation.Follow, PolicyChanged: rotation.PlanAll, RotationOf: rotation.StatusOf},

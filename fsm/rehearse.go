@@ -24,25 +24,31 @@ func Rehearse(b *state.Batch, c *entry.Command, r *op.Rehearsal) (_ *fault.Fault
 	if e.authenticate() != nil {
 		return nil, nil // the log rejects the command
 	}
+
 	e.tx.Rehearsal = r
 	err = e.runItems()
 	if r.Err != nil {
 		return nil, r.Err
 	}
+
 	c.Basis = e.tx.Basis
 	if err == nil && r.Succeeded != nil {
 		r.Succeeded(e.tx, e.outcome.Outputs)
 	}
+
 	rejected, ok := errors.AsType[*rejection](err)
 	if !ok {
 		return nil, err
 	}
+
 	if rejected.fault != r.Refusal && !rejected.overBudget {
 		return nil, nil // the log rejects the command
 	}
+
 	if Happened(r.View, c, r.View.Time) {
 		c.Basis = nil
 		return nil, nil
 	}
+
 	return rejected.fault, nil
 }

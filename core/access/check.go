@@ -89,7 +89,7 @@ var Explain = op.NewQuery(Ops, op.Spec[Question, Account]{
 	if p, ok := identity.Find(v, in.about(v)); ok {
 		r := in.request(v)
 		r.HiddenScopes = in.hiddenScopes(v)
-		out.Rules = evaluateRules(v, p, r, "", nil, in.Paths)
+		out.Rules = evaluateRules(v, p, r, ruleQuestion{paths: in.Paths, on: rules.AnySubject})
 	}
 	return out, nil
 })
@@ -102,20 +102,32 @@ func answer(v *op.View, in Question, closed bool) (Verdict, error) {
 	if err := in.Authorize(v); err != nil {
 		return Verdict{}, err
 	}
+
 	r := in.request(v)
 	r.PublicIn, r.HiddenScopes = v.PublicIn, in.hiddenScopes(v)
 	if other || closed && !v.Past() {
 		r.PublicIn = op.AnyScope
 	}
+
 	r.Explain = closed && (other || maySeeDenied(v, in))
 	d := v.Authorizer.Decide(v.View, r)
 	if d.Allowed && in.Paths != nil {
 		d.DeniedBy = deniedPaths(v.View, r, *in.Paths)
 		d.Allowed = d.DeniedBy == ""
 	}
+
+	if d.Allowed && in.Action == "list" && in.ObjectID != "" { // the list itself is a call without a target
+		call := r
+		call.Action = in.Action
+		call.Target = op.Target{}
+		d.DeniedBy, _ = v.Authorizer.DeniedByRule(v.View, call)
+		d.Allowed = d.DeniedBy == ""
+	}
+
 	if other {
 		traceCheck(v, r.Principal, in, d)
 	}
+
 	return verdict(d), nil
 }
 

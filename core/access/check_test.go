@@ -119,6 +119,7 @@ func TestCheck(t *testing.T) {
 			return access.Question{Action: "read", ObjectID: s.note, ScopeID: s.scope}
 		}, fault.ValidationFailed, false, op.None, untraced},
 	}
+
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
 			s := setUp(t)
@@ -134,10 +135,11 @@ func TestCheck(t *testing.T) {
 			}
 		})
 	}
+
 	t.Run("an unknown action is told the legal ones", func(t *testing.T) {
 		s := setUp(t)
 		_, err := access.Check.Call(context.Background(), s.As("vic"), access.Question{Action: "fly", ObjectID: s.note})
-		if f, ok := fault.Of(err); !ok || !strings.Contains(f.Detail, "read, list, write, update, delete, restore, rollback, ownership_transfer, share") {
+		if f, ok := fault.Of(err); !ok || !strings.Contains(f.Detail, "read, list, update, delete, restore, rollback") {
 			t.Errorf("got %v", err)
 		}
 	})

@@ -55,9 +55,15 @@ func checkNew(v *op.View, c *objects.Mutation) error {
 	if err := v.CheckEffect("create", op.None, target); err != nil {
 		return err
 	}
+
+	if c.Effect == change.Create && rules.AnyReaches(v.Now) { // the access decision did not know the organization
+		return v.CheckRules("create", target)
+	}
+
 	if c.Effect == change.Create {
 		return nil
 	}
+
 	if _, hasFiles := state.First(objects.FilesAfter(v.Now, c.After.ID, "")); !hasFiles {
 		return nil
 	}

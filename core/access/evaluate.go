@@ -11,7 +11,6 @@ import (
 	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/rules"
 	"github.com/weir-store/weir/core/slicesx"
-	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -29,7 +28,7 @@ type RequestInput struct {
 	EnvironmentID urn.ID    `json:"environment_id,omitempty" op:"id=env" doc:"the environment named in the request"`
 	ConnectorID   urn.ID    `json:"connector_id,omitempty" op:"id=con" doc:"the connector that makes the request"`
 	Stage         string    `json:"stage,omitempty" op:"compared,max=64,schema=2" doc:"for the action stage_transition, the stage that the object is moved to"`
-	Paths         *[]string `json:"paths,omitempty" op:"max=64,words,schema=3" doc:"for the actions create and update, the paths in the data that are set or changed, such as status"`
+	Paths         *[]string `json:"paths,omitempty" op:"max=64,words,schema=3" doc:"for the actions create and update, the paths in the data that are set or changed, such as data.status"`
 }
 
 // Evaluation is the result of evaluating all rules for a request.
@@ -148,11 +147,13 @@ func (in *RequestInput) judge(v *op.View) ([]rules.Judged, error) {
 	if why := rules.UnknownAction(v, in.Action); why != "" {
 		return nil, fault.InvalidAs("/action", "unknown-action", why)
 	}
-	action, _ := rules.AuditActions(in.Action)
+
 	r := op.Request{
-		Principal: p.ID, Agent: v.Caller.AgentOf(p.ID), Action: action, Target: in.asTarget(), Time: v.At, Past: v.Past(), Environment: in.EnvironmentID, Stage: in.Stage,
+		Principal: p.ID, Agent: v.Caller.AgentOf(p.ID), Target: in.asTarget(), Time: v.At, Past: v.Past(),
+		Environment: in.EnvironmentID, Stage: in.Stage,
 	}
-	return evaluateRules(v, p, r, in.ConnectorID, in.ScopeIDs, in.Paths), nil
+
+	return append([]rules.Judged{}, in.judgeSteps(v, p, r)...), nil
 }
 
 func (in *RequestInput) asTarget() op.Target {
@@ -183,31 +184,54 @@ func (in *RequestInput) known(v *op.View) bool {
 	})
 }
 
-// evaluateRules evaluates the rules for a request of a principal. scopes are the scopes that give
-// access to the target; if empty, evaluateRules determines them.
-func evaluateRules(v *op.View, p *identity.Principal, r op.Request, connector urn.ID, scopes []urn.ID, paths *[]string) []rules.Judged {
+// ruleQuestion is the part of a hypothetical request that op.Request lacks.
+type ruleQuestion struct {
+	connector urn.ID
+	// scopes give access to the target; if empty, evaluateRules determines them.
+	scopes []urn.ID
+	paths  *[]string
+	// on and inOrg are as in rules.Situation.
+	on    rules.Subject
+	inOrg bool
+}
+
+// evaluateRules evaluates the rules for a request of a principal.
+func evaluateRules(v *op.View, p *identity.Principal, r op.Request, question ruleQuestion) []rules.Judged {
 	j := &evaluator{view: v, at: r.Time, principal: p, agent: r.Agent, environment: r.Environment}
 	q := j.ruleRequest(&r)
-	q.Connector = cmp.Or(connector, q.Connector)
+	q.Connector = cmp.Or(question.connector, q.Connector)
+
+	scopes := question.scopes
 	if len(scopes) == 0 {
 		scopes = scopesIn(withoutHiddenMembers(accessReasons(v, p, r), r.HiddenScopes), r.Target)
 	}
+
 	withRoles := func(id urn.ID) rules.ScopeRoles { return rules.ScopeRoles{Scope: id, Roles: j.roles(id)} }
-	s := rules.Situation{Scopes: slicesx.Map(scopes, withRoles), Paths: optional.Or(paths, nil), IsMember: (&memberships{view: v, at: r.Time, principal: p.ID}).has}
-	if org := orgOfRequest(v, r); org != "" {
+	s := rules.Situation{
+		Scopes: slicesx.Map(scopes, withRoles), Paths: optional.Or(question.paths, nil),
+		On: question.on, InOrg: question.inOrg,
+		IsMember: (&memberships{view: v, at: r.Time, principal: p.ID}).has,
+	}
+
+	org := orgOfRequest(v, r)
+	if r.Target.ID == "" && len(scopes) > 0 && question.on&(rules.OnScope|rules.OnObject) != 0 {
+		org, _ = tenancy.OrgOf(v, scopes[0])
+	}
+
+	if org != "" {
 		s.Org = withRoles(org)
 	}
+
 	return rules.EvaluateAll(v, q, s)
 }
 
-// orgOfRequest returns the organization of the object that a request is about, or would create; empty if there is none.
+// orgOfRequest returns the organization of the target of a request, or of the object that it would create; empty if
+// there is none.
 func orgOfRequest(v *op.View, r op.Request) urn.ID {
-	if r.Target.Entity != op.EntityObject {
-		return ""
-	}
 	if r.Target.ID != "" {
-		return state.OrZero(objects.Find(v, r.Target.ID)).OrgID
+		return tenancy.OrgOfTarget(v, r.Target)
 	}
+
 	org, _ := v.Authorizer.OrgOfNew(v.View, r.Principal, v.OrgID(), r.Time) // after a fault, no object would be created
 	return org
 }

@@ -118,35 +118,61 @@ func (j *evaluator) ruleRequest(r *op.Request) rules.Request {
 	if q.Action == RollbackContent {
 		q.Action = "rollback"
 	}
+
 	q.Object, q.Stage, q.Effect = r.Moved, r.Stage, r.Effect
 	q.Time, q.HiddenScopes = j.at, r.HiddenScopes
 	if r.Target.Entity == op.EntityObject {
 		q.Object = r.Target.ID
 	}
+
 	h := &objects.Header{Type: r.Target.Type, HomeID: r.Target.HomeID}
 	if q.Object != "" && (h.Type == "" || r.Moved != "") {
 		if stored, ok := objects.Find(j.view, q.Object); ok {
 			h = stored
 		}
 	}
+
 	if parent, ok := objects.Find(j.view, h.ParentID); ok {
 		q.Parent, q.ParentType = parent.ID, parent.Type
 	}
+
 	q.ObjectType, q.Home = h.Type, h.EnvironmentID()
+	if j.denials.NeedOrg() {
+		q.Org = orgOfTarget(j.view, r.Target)
+	}
+
 	if r.Target.File {
 		q.ObjectType = objects.FileType
 		if q.Action != "create" { // the parent exists already
 			q.Parent, q.ParentType = h.ID, h.Type
 		}
 	}
+
 	return q
 }
 
+// orgOfTarget returns the organization of an object, a scope or a membership; empty if it has none.
+func orgOfTarget(v state.View, t op.Target) urn.ID {
+	switch {
+	case t.OrgID != "":
+		return t.OrgID
+	case t.Entity == tenancy.EntityMembership:
+		t = op.Scope(state.OrZero(tenancy.FindMembership(v, t.ID)).ScopeID)
+	case t.ID == "":
+		t = op.Scope(t.HomeID)
+	}
+
+	return tenancy.OrgOfTarget(v, t)
+}
+
 // deniedByRule reports whether a rule denies the request regardless of the reason for access: a
-// rule on the principal, the object, its type, the environment or, if the target is a scope, on
-// that scope.
+// rule on the principal, the object, its type, the environment, all of the organization or, if the target is a scope,
+// on that scope.
 func (j *evaluator) deniedByRule(q *rules.Request, target op.Target) (rule urn.ID, denied bool) {
 	if rule, denied := j.denials.Denies(q); denied {
+		return rule, true
+	}
+	if rule, denied := j.denials.DeniesInAllOf(q, j.distinctRoles); denied {
 		return rule, true
 	}
 	if target.Entity != op.EntityScope || target.ID == "" {

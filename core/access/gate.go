@@ -2,9 +2,11 @@ package access
 
 import (
 	"encoding/binary"
+	"slices"
 
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/search"
+	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules"
 	"github.com/weir-store/weir/core/rules/redaction"
 	"github.com/weir-store/weir/core/state"
@@ -49,6 +51,8 @@ type gate struct {
 	source         int
 	org            urn.ID
 	readable, open bool
+	// byWay reports that rules of the organization can close single ways, on which the masks of its objects then depend.
+	byWay bool
 	// masks has the results of maskOf, and last the latest one.
 	masks map[maskClass]classMask
 	last  struct {
@@ -90,7 +94,22 @@ func (g *gate) enter(source int, org []byte) {
 	}
 	g.source = source
 	g.readable = g.readsIn(g.org, &g.grants[source])
+
+	reaches, byWay := g.judge.denials.Reach(g.org)
+	if g.readable && reaches {
+		g.readable = g.passesOrgRules(&g.grants[source])
+	}
+
+	g.byWay = byWay && g.redactions != nil
 	g.open = g.readable && g.selects(g.org)
+}
+
+// passesOrgRules reports whether the rules that reach all of g.org leave a way to the objects of a grant. The selection
+// could not apply them, since a source can have objects of several organizations.
+func (g *gate) passesOrgRules(from *grant) bool {
+	r := g.request(op.Target{Entity: op.EntityObject, Type: from.typ, HomeID: from.home, OrgID: g.org})
+
+	return g.judge.applyRules(&r, slices.Clone(g.waysIn(g.org, from.ways))).Allowed
 }
 
 func (g *gate) Plain(source int, class search.Value) bool {
@@ -109,7 +128,7 @@ func (g *gate) Plain(source int, class search.Value) bool {
 
 // needsObject reports whether the class is not enough to decide for an object.
 func (g *gate) needsObject(flags byte) bool {
-	return flags&classRuled != 0 && g.hasRules() || flags&classOffered != 0 && g.query.Owned
+	return g.byWay || (flags&classRuled != 0 && g.hasRules()) || (flags&classOffered != 0 && g.query.Owned)
 }
 
 func (g *gate) Admit(source int, row *search.Row) (search.Admission, *redaction.Mask) {

@@ -4,7 +4,9 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/weir-store/weir/core/datapath"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/change"
@@ -51,10 +53,12 @@ func checkPaths(tx *op.Tx, c *objects.Mutation, action string) error {
 	if len(p.paths) == 0 {
 		return nil
 	}
+
 	changed, err := c.ChangedPaths(tx, p.paths, action == "create")
 	if err != nil {
 		return err
 	}
+
 	rule, paths := p.violated(func(path string) bool {
 		_, found := slices.BinarySearch(changed, path)
 		return found
@@ -62,19 +66,23 @@ func checkPaths(tx *op.Tx, c *objects.Mutation, action string) error {
 	if rule == "" {
 		return nil
 	}
+
 	paths = paths[:min(len(paths), maxReported)]
 	f := fault.New(fault.PermissionDenied, "%s", protectedPath).With("denied_by", string(rule)).With("paths", paths)
 	for _, path := range paths {
-		pointer := redaction.Pointer(path)
+		readings := op.Readings(tx, path)
+		pointer := redaction.Pointer(readings[len(readings)-1])
 		if !c.After.IsFile() {
 			pointer = "/data" + pointer
 		}
 		f = f.At(fault.Item{Pointer: pointer, Code: "protected", Detail: "is protected by a rule"})
 	}
+
 	target := op.Object(c.After.ID)
 	if c.Before == nil { // the ID is not kept
 		target = op.NewObject(c.After.Type)
 	}
+
 	return &op.AccessDenied{Fault: f, Action: action, Target: target, Decision: op.Decision{Visible: true, DeniedBy: rule}}
 }
 
@@ -116,28 +124,35 @@ func (j *evaluator) protections(r op.Request, h *objects.Header) protections {
 
 // protectionsIn is protections for the ways with the level of the request. The rules of a home, which may be empty, apply to all of them.
 func (j *evaluator) protectionsIn(r op.Request, h *objects.Header, home urn.ID) (p protections) {
-	q := j.ruleRequest(&op.Request{Action: r.Action, Effect: r.Effect, Target: op.Target{Entity: op.EntityObject, ID: r.Target.ID, Type: h.Type, HomeID: h.HomeID}})
+	target := op.Target{Entity: op.EntityObject, ID: r.Target.ID, Type: h.Type, HomeID: h.HomeID, OrgID: h.OrgID}
+	q := j.ruleRequest(&op.Request{Action: r.Action, Effect: r.Effect, Target: target})
 	if parent, ok := objects.Find(j.view, h.ParentID); ok {
 		q.Parent, q.ParentType = parent.ID, parent.Type
 	}
+
 	p.always = j.denials.Protections(&q, h.OrgID, j.distinctRoles)
 	if r.Target.ID != "" {
 		p.ways = j.protectedWays(q, r)
 	}
+
 	if home != "" {
 		p.always = append(p.always, j.denials.ProtectionsThrough(&q, home, j.distinctRoles)...)
 	}
+
 	for _, rule := range slices.Concat(p.always, slices.Concat(p.ways...)) {
 		for _, path := range rule.Paths {
 			state.Charge(j.view, 4*state.StepWork+len(path)*state.ByteWork)
-			if !h.IsFile() || redaction.Names(path)[0] == objects.MemberMetadata { // as for redaction
+			if !h.IsFile() || slices.ContainsFunc(op.Readings(j.view, path), inMetadata) { // as for redaction
 				p.paths = append(p.paths, path)
 			}
 		}
 	}
+
 	p.paths = slicesx.SortUnique(p.paths)
 	return p
 }
+
+func inMetadata(path datapath.Path) bool { return path[0].Name == objects.MemberMetadata }
 
 // protectedWays returns protections.ways.
 func (j *evaluator) protectedWays(q rules.Request, r op.Request) (ways [][]rules.Protection) {
@@ -226,7 +241,7 @@ func validatePaths(paths *[]string, changes bool) *fault.Fault {
 		return fault.Invalid("/paths", "applies only to actions that write the content of an object, such as update")
 	}
 	for i, path := range *paths {
-		if why := rules.CheckProtectedPath(path); why != "" {
+		if why := rules.CheckProtectedPath(path, feature.PathReadings.Level()); why != "" {
 			return fault.Invalid("/paths/"+strconv.Itoa(i), why)
 		}
 	}

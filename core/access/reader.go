@@ -68,7 +68,9 @@ func (w *reader) affectingMask(h *objects.Header, ways []op.Reason) *redaction.M
 	if w.redactions == nil {
 		return nil
 	}
-	mask := (&masker{evaluator: w.judge, redactions: w.redactions, budget: &w.maskCosts}).mask(h, ways)
+
+	m := masker{evaluator: w.judge, redactions: w.redactions, budget: &w.maskCosts, literal: readsLiterally(w.view)}
+	mask := m.mask(h, ways)
 	if !w.affected(mask) {
 		return nil
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/core/rules/redaction"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/urn"
 )
 
 // MaskKey is a request that is used as a cache key. Outside of a command it has no time.
@@ -24,9 +25,10 @@ func (Authorizer) Mask(v state.View, r op.Request) (mask *redaction.Mask) {
 	r.OrgID, r.OrgKey = "", false // they only refuse calls
 	q := MaskKey(r)
 	q.Masks = nil
-	answer := func(v state.View) *redaction.Mask { return maskOf(v, r) }
+	literal := readsLiterally(v)
+	answer := func(v state.View) *redaction.Mask { return maskOf(v, r, literal) }
 	if state.IsBounded(v) { // without a budget, each call counts towards a limit
-		mask = state.OncePerCommand(v, q, answer)
+		mask = state.OncePerCommand(v, commandMaskKey{q, literal}, answer)
 	} else {
 		q.Time = 0
 		mask = state.Memoize(v, q, answer)
@@ -37,7 +39,16 @@ func (Authorizer) Mask(v state.View, r op.Request) (mask *redaction.Mask) {
 	return mask
 }
 
-func maskOf(v state.View, r op.Request) *redaction.Mask {
+// commandMaskKey is MaskKey in a command, which can raise the feature level.
+type commandMaskKey struct {
+	MaskKey
+	literal bool
+}
+
+// readsLiterally reports whether a view belongs to a command below feature.PathReadings. Queries need no feature level.
+func readsLiterally(v state.View) bool { return state.InCommand(v) && !feature.PathReadings.Enabled(v) }
+
+func maskOf(v state.View, r op.Request, literal bool) *redaction.Mask {
 	state.Charge(v, decisionWork)
 	p, known := findPrincipal(v, r.Principal)
 	h, ok := objects.Find(v, r.Target.ID)
@@ -46,9 +57,21 @@ func maskOf(v state.View, r op.Request) *redaction.Mask {
 	}
 	if h.IsDraft() { // it has the mask that its original has in the branch
 		r.Action, r.Target, r.Environment = "read", op.Object(h.OriginalID), h.EnvironmentID()
-		return maskOf(v, r)
+		return maskOf(v, r, literal)
 	}
-	m := masker{evaluator: newEvaluator(v, p, r.Agent, r.Time, r.Environment), redactions: rules.LoadRedactions(v), byLink: r.ByLink, budget: r.Masks}
+
+	if p.IsConnector() && !state.InCommand(v) { // a command has announced what the query sends
+		literal = !feature.PathReadings.Enabled(v)
+	}
+
+	m := masker{
+		evaluator: newEvaluator(v, p, r.Agent, r.Time, r.Environment), redactions: rules.LoadRedactions(v),
+		byLink: r.ByLink, budget: r.Masks, literal: literal,
+	}
+	if !literal {
+		m.action = r.Action
+	}
+
 	if r.Action == "read" && m.owns(h) {
 		return m.mask(h, nil)
 	}
@@ -70,6 +93,9 @@ type masker struct {
 	redactions *rules.Redactions
 	byLink     bool
 	budget     *op.MaskBudget
+	// literal selects the masks of earlier feature levels. action is the action that needs the mask, if it counts.
+	literal bool
+	action  string
 	// partial reports that a mask has left out ways, so that comparing it proves nothing.
 	partial bool
 }
@@ -116,7 +142,8 @@ func (m *masker) owns(h *objects.Header) bool {
 
 // mask returns what all of some ways hide. Without a way, as for the permission audit.read, the rules apply that need no scope.
 func (m *masker) mask(h *objects.Header, ways []op.Reason) *redaction.Mask {
-	q := m.ruleRequest(&op.Request{Target: op.Target{Entity: op.EntityObject, ID: h.ID, Type: h.Type, HomeID: h.HomeID}})
+	target := op.Target{Entity: op.EntityObject, ID: h.ID, Type: h.Type, HomeID: h.HomeID, OrgID: h.OrgID}
+	q := m.ruleRequest(&op.Request{Action: m.action, Target: target})
 	if h.IsFile() && feature.FileMasks.Enabled(m.view) {
 		if parent, ok := objects.Find(m.view, h.ParentID); ok {
 			q.Parent, q.ParentType = parent.ID, parent.Type
@@ -126,7 +153,8 @@ func (m *masker) mask(h *objects.Header, ways []op.Reason) *redaction.Mask {
 	var each [][]redaction.Rule
 	switch {
 	case m.owns(h):
-		each, ways = append(each, m.redactions.OfOwner(&q)), nil
+		each = append(each, m.redactions.OfOwner(&q, h.OrgID, m.distinctRoles))
+		ways = nil
 	case len(ways) == 0:
 		ways = []op.Reason{{}}
 	}
@@ -139,17 +167,50 @@ func (m *masker) mask(h *objects.Header, ways []op.Reason) *redaction.Mask {
 		}
 	}
 
+	m.limitTexts(h, each)
 	selected := redaction.Select(each...)
 	if !m.charge(selected.Cost) {
 		return redaction.Everything()
 	}
 
 	m.partial = m.partial || selected.Partial
-	if h.Type == objects.FileType { // keys, sizes and digests also appear in lists by prefix and in the headers of downloads
-		return selected.Combine().Under("metadata")
+	combine := selected.Combine
+	if m.literal {
+		combine = selected.CombineLiterally
 	}
 
-	return selected.Combine()
+	if h.Type == objects.FileType { // keys, sizes and digests also appear in lists by prefix and in the headers of downloads
+		return combine().Under("metadata")
+	}
+
+	return combine()
+}
+
+// limitTexts gives the rules of the object's owner the default texts, if the object belongs to an organization or is
+// public. The owner could otherwise show any value in a field that it cannot write, or that no contract and no
+// moderator has seen.
+func (m *masker) limitTexts(h *objects.Header, ways [][]redaction.Rule) {
+	choosesTexts := func(r redaction.Rule) bool {
+		return urn.IsValid(r.Home, urn.PrefixObject) && slices.ContainsFunc(r.Fields, redaction.Field.HasOwnTexts)
+	}
+	hasChosenTexts := func(way []redaction.Rule) bool { return slices.ContainsFunc(way, choosesTexts) }
+	if m.literal || !slices.ContainsFunc(ways, hasChosenTexts) {
+		return
+	}
+
+	if h.OrgID == "" && !tenancy.IsPublished(m.view, h) {
+		return
+	}
+
+	limited := map[urn.ID][]redaction.Field{}
+	for _, way := range ways {
+		for i, r := range way {
+			if choosesTexts(r) {
+				withDefaults := func() []redaction.Field { return redaction.WithDefaultTexts(r.Fields) }
+				way[i].Fields = remember(&limited, r.ID, withDefaults)
+			}
+		}
+	}
 }
 
 // maskWork is the price of one unit of redaction.Ways.Cost.

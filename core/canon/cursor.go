@@ -22,6 +22,9 @@ func (c *Cursor) Skip() []byte {
 	return c.src[start:c.pos]
 }
 
+// AtArray reports whether the next value is an array.
+func (c *Cursor) AtArray() bool { return c.pos < len(c.src) && c.src[c.pos] == '[' }
+
 // Enter moves past an opening bracket or brace, and reports whether the next value starts with it.
 func (c *Cursor) Enter(opening byte) bool {
 	if c.pos == len(c.src) || c.src[c.pos] != opening {

@@ -352,7 +352,9 @@ func (q *referenceQuery) denied(scope urn.ID) bool {
 		}
 	}
 
-	return false
+	return slices.ContainsFunc(rules.BoundRules(q, rules.TargetScope, string(q.object.OrgID)), func(r rules.Rule) bool {
+		return r.Effect == rules.Deny && r.Reach == rules.ReachOrganization && q.matches(r, cmp.Or(scope, q.object.OrgID))
+	})
 }
 
 // matches reports whether all conditions of a rule are met.

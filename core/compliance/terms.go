@@ -1,22 +1,21 @@
 package compliance
 
 import (
-	"github.com/weir-store/weir/core/rules"
+	"github.com/weir-store/weir/core/guards"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy/tuple"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
 )
 
-// checkRuleTerms warns of active rules that can never match. They were created before conditions
-// were validated.
+// checkRuleTerms warns of active rules that have findings.
 func checkRuleTerms(c *checkRun) bool {
+	examine := guards.ExamineRules(c.v)
+
 	return c.walk(c.v, []key.Space{key.Rule}, func(k key.Key, _ []byte, _ any) {
 		id := state.TailID(urn.PrefixRule, k)
-		if where, found := rules.Unmatchable(c.v, id); found {
-			c.result.warning(string(id) + ": the rule has a condition that never matches: " + where)
-		} else if why := rules.WithoutEffect(c.v, id); why != "" {
-			c.result.warning(string(id) + ": " + why)
+		for _, x := range examine(id) {
+			c.result.warning(string(id) + ": " + x.Detail + "; " + x.Fix + " (" + x.Code + ")")
 		}
 	})
 }

@@ -1,9 +1,9 @@
 // Package datapath parses the paths that name a field in the data of an object. Filters, orders, unique constraints,
 // references, object.modify, redactions and protected fields all use it.
 //
-// A path is written as in a filter: data, and then names that are joined by dots. A name with other characters than letters,
-// digits and _ is put in backquotes. The paths of rules have a second spelling, without data and with [*] for the items of a
-// list; see Readings.
+// A path is written as in a filter: data, and then names that are joined by dots. A name with other characters than
+// letters, digits and _ is put in backquotes. The paths of rules have a second spelling, without data and with [*] for
+// the items of a list; see Readings.
 package datapath
 
 import (
@@ -55,7 +55,8 @@ type Syntax struct {
 }
 
 var (
-	// Filter is the syntax of filters. It depends on Unicode tables, so replicas must not use it when they apply a command.
+	// Filter is the syntax of filters. It depends on Unicode tables, so replicas must not use it when they apply a
+	// command.
 	Filter = Syntax{inName: InName, quotes: true}
 	// Portable is Filter for replicas. It accepts all characters beyond ASCII in a name.
 	Portable = Syntax{inName: func(r rune) bool { return r >= utf8.RuneSelf || InName(r) }, quotes: true}
@@ -82,8 +83,8 @@ const (
 	UnclosedQuote
 )
 
-// Cut returns the path at the start of a text, and the rest of the text. After a problem, it returns the names before it, and
-// the rest begins where it is.
+// Cut returns the path at the start of a text, and the rest of the text. After a problem, it returns the names before
+// it, and the rest begins where it is.
 func (s Syntax) Cut(text string) (path Path, rest string, problem Problem) {
 	rest = text
 	for more := true; more; rest, more = strings.CutPrefix(rest, ".") {
@@ -174,10 +175,11 @@ func Of(names ...string) Path {
 // Spell returns a path below the data in the spelling of filters.
 func Spell(path Path) string { return Data + "." + Filter.Format(path) }
 
-// Readings returns the paths below the data that the path of a rule can mean: none, one or two. A guard covers all of them.
+// Readings returns the paths below the data that the path of a rule can mean: none, one or two. A guard covers all of
+// them.
 //
-// The first one is literal, so data.ssn is the field ssn of a field with the name data. The last one is as in a filter, where
-// data stands for the data themselves and backquotes are not a part of a name.
+// The first one is literal, so data.ssn is the field ssn of a field with the name data. The last one is as in a filter,
+// where data stands for the data themselves and backquotes are not a part of a name.
 func Readings(text string) (all []Path) {
 	literal, ok := Literal.Parse(text)
 	if ok {

@@ -499,9 +499,16 @@ const (
 	// ImportDeletion records the deletion of an import that is erased. At earlier levels, it is withdrawn as if by the
 	// partner, but no receipt lists that.
 	ImportDeletion Gate = 13
+	// OrgOutranksAuthors lets the owners of an organization end the rules of its objects, and exempts their deletions and
+	// rollbacks from them. At earlier levels, such a rule can stop the owners, and can hide a protected field.
+	OrgOutranksAuthors Gate = 13
 	// OutrankedImpersonations rejects a command under an impersonation whose user has since received access that the
 	// impersonator lacks. At earlier levels, only the receiving node checks that, before the log.
 	OutrankedImpersonations Gate = 13
+	// PathReadings makes the path of a rule cover the field that it names in a filter, and gives the rules of an object
+	// the default texts in an organization and in public. At earlier levels, commands read paths literally, and keep the
+	// texts.
+	PathReadings Gate = 13
 	// PersonalObjects adds the setting personal_objects of organizations. At earlier levels, each scope accepts personal
 	// objects, and scope_id never selects the organization of a new object.
 	PersonalObjects Gate = 13

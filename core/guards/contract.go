@@ -38,7 +38,7 @@ func ofContractSet(v *op.View, in contract.SetInput, out contract.Contract) []fi
 		}
 	}
 
-	return found
+	return append(found, rulesWithUndeclaredPaths(v, c.Type, c.OrgID, f)...)
 }
 
 func ofContract(v *op.View, c *contract.Contract, withReferences bool) []finding {

@@ -1,7 +1,8 @@
-// Package guards finds the reasons why a guard has no effect, or less than it appears to have. A guard is a rule, a redaction,
-// a contract, a unique constraint, a reference, a quota, a limit, a read policy or a hold.
+// Package guards finds the reasons why a guard has no effect, or less than it appears to have. A guard is a rule, a
+// redaction, a contract, a unique constraint, a reference, a quota, a limit, a read policy or a hold.
 //
-// The node that receives a call runs this code, and replicas never do. So it needs no feature levels, and its texts can change.
+// The node that receives a call runs this code, and replicas never do. So it needs no feature levels, and its texts can
+// change.
 package guards
 
 import (
@@ -25,8 +26,9 @@ func Examiners() []op.Examiner {
 	return slices.Concat(shareExaminers(), []op.Examiner{
 		examine(contract.Set, ofContractSet),
 		examine(unique.Create, ofUniqueCreate),
-		examine(rules.Create, func(v *op.View, _ rules.CreateInput, out rules.Rule) []finding { return OfRule(v, out.ID) }),
-		examine(rules.Update, func(v *op.View, _ rules.UpdateInput, out rules.Rule) []finding { return OfRule(v, out.ID) }),
+		examine(rules.Create, ofChangedRule[rules.CreateInput]),
+		examine(rules.Update, ofChangedRule[rules.UpdateInput]),
+		examine(rules.Bind, ofBinding),
 		examine(quota.Set, ofQuotas),
 		examine(ratelimit.Set, ofLimit),
 		examine(reads.SetPolicy, ofReadPolicy),

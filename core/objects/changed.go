@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/datapath"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules/redaction"
 	"github.com/weir-store/weir/core/slicesx"
@@ -33,15 +34,18 @@ func (c *Mutation) ChangedPaths(tx *op.Tx, paths []string, asNew bool) ([]string
 	if c.Patch != nil {
 		patch = *c.Patch
 	}
-	hidden := c.hiddenPaths(tx, paths)
+
+	readings, paths := readingsOf(tx, paths)
+	hidden := c.hiddenPaths(tx, readings)
 	about := []string{"changed-paths", strconv.FormatBool(c.Patch != nil)}
 	for i, path := range paths {
 		about = append(about, path, strconv.FormatBool(hidden[i]))
 	}
+
 	indexes, err := deriveValue(tx, about, func(texts [][]byte) (indexes []byte) {
 		named := c.parsePatch(texts[2])
-		for i, changed := range redaction.Changed(paths, c.parseCompared(texts[0]), c.parseCompared(texts[1])) {
-			if changed || hidden[i] && (c.Patch == nil || redaction.Named(paths[i], named)) {
+		for i, changed := range redaction.Changed(readings, c.parseCompared(texts[0]), c.parseCompared(texts[1])) {
+			if changed || (hidden[i] && (c.Patch == nil || redaction.Named(readings[i], named))) {
 				indexes = binary.AppendUvarint(indexes, uint64(i))
 			}
 		}
@@ -52,11 +56,23 @@ func (c *Mutation) ChangedPaths(tx *op.Tx, paths []string, asNew bool) ([]string
 		i, size := binary.Uvarint(indexes)
 		changed, indexes = append(changed, paths[i]), indexes[size:]
 	}
-	return changed, err
+	return slices.Compact(changed), err
+}
+
+// readingsOf returns the readings of some protected paths, and the path of each.
+func readingsOf(tx *op.Tx, protected []string) (readings []datapath.Path, paths []string) {
+	for _, path := range protected {
+		for _, reading := range op.Readings(tx, path) {
+			readings = append(readings, reading)
+			paths = append(paths, path)
+		}
+	}
+
+	return readings, paths
 }
 
 // hiddenPaths reports for each path whether stored content can have a value there that the caller cannot read.
-func (c *Mutation) hiddenPaths(tx *op.Tx, paths []string) []bool {
+func (c *Mutation) hiddenPaths(tx *op.Tx, paths []datapath.Path) []bool {
 	if c.Before == nil {
 		return make([]bool, len(paths))
 	}
@@ -65,7 +81,7 @@ func (c *Mutation) hiddenPaths(tx *op.Tx, paths []string) []bool {
 		return slices.Repeat([]bool{true}, len(paths))
 	}
 	mask := v.Mask(c.After.ID)
-	return slicesx.Map(paths, func(path string) bool { return mask.Affects(redaction.Names(path)) })
+	return slicesx.Map(paths, func(path datapath.Path) bool { return mask.Affects(path.Names()) })
 }
 
 // parseCompared parses content, which is empty for a new object. A file with empty metadata has none.

@@ -2,6 +2,7 @@ package objects
 
 import (
 	"cmp"
+	"strings"
 	"time"
 
 	"github.com/weir-store/weir/core/calendar"
@@ -41,6 +42,8 @@ type Counted struct {
 	// OffersOmitted is as in op.Page.
 	OffersOmitted bool   `json:"offers_omitted,omitempty" doc:"true if objects that are only offered to you were not counted"`
 	Warning       string `json:"warning,omitempty" doc:"a likely mistake in the request, with its fix"`
+	// Redacted is a pointer for the same reason as Groups.
+	Redacted *[]string `json:"redacted,omitempty" doc:"the paths of the measures and of group_by that a rule hides from you in some objects, which then count as having no value"`
 }
 
 // Measures map each path of the parameter of the same name to its result. They are pointers, so that programs can compare two counts.
@@ -137,6 +140,12 @@ func countByData(v *op.View, list *ListInput, in *CountInput) (Counted, error) {
 	q.useMemory(0)
 	out := Counted{Count: found.Count, Complete: !found.Incomplete, Measures: measuresOf(tally, tally.Total()), Warning: cmp.Or(q.Warning(), tally.Warning())}
 	out.OffersOmitted = q.offersOmitted
+	if hidden := q.Hidden(); len(hidden) > 0 {
+		out.Redacted = &hidden
+		out.Warning = cmp.Or(out.Warning, "a rule hides "+strings.Join(hidden, ", ")+" from you in some objects, "+
+			"so the result omits these values; ask a principal that reads all of them")
+	}
+
 	if in.GroupBy != "" {
 		groups, more := tally.Top(op.TurnOf(v).Yield)
 		out.Groups, out.MoreGroups = new(make([]Group, len(groups))), more

@@ -281,6 +281,7 @@ func (q *query) read(id search.ID) *search.Document {
 	counting := withoutColdStore(q.v)
 	counting.Masks = &op.MaskBudget{}
 	c := current(q.v, h).Output(counting, Recipient{Authorized: true})
+	q.NoteMask(c.Mask)
 	return &search.Document{Property: h.Property, Data: c.Mask.Omit(c.Data), Work: search.WorkPerMaskCost * counting.Masks.Spent()}
 }
 

@@ -212,7 +212,7 @@ func modified(data op.Text, parts []op.Text, readMask, writeMask *redaction.Mask
 		}
 
 		for _, mask := range []*redaction.Mask{readMask, writeMask} {
-			if part := e.HiddenPart(mask); part != "" {
+			if part := e.HiddenPart(mask, texts[0]); part != "" {
 				return nil, hiddenPart(part)
 			}
 		}

@@ -26,8 +26,8 @@ type Target struct {
 	Type string
 	// HomeID is the scope of the object's environment. It counts only together with Type.
 	HomeID urn.ID
-	// OrgID is the organization of an object that is created or purged, which needs no role in a scope. It counts only for
-	// Request.Effect: the rules that are bound to the organization and name the action then apply.
+	// OrgID is the organization of an object that is created or purged, which needs no role in a scope. Its rules with the
+	// reach organization then apply, and for Request.Effect also the others that are bound to it and name the action.
 	OrgID urn.ID
 	// File makes the target any file of the object that has no rules of its own.
 	File bool

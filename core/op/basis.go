@@ -87,7 +87,8 @@ type Rehearsal struct {
 	Refusal *fault.Fault
 	// Deferred are the questions of AskLater that Earlier does not answer.
 	Deferred []Deferred
-	// Succeeded, unless nil, is called if no operation has failed, with their outputs and before their writes are discarded.
+	// Succeeded, unless nil, is called if no operation has failed, with their outputs and before their writes are
+	// discarded.
 	Succeeded func(tx *Tx, outputs [][]byte)
 	// resumes reports that the rehearsal follows one with deferred questions. The answers with content are then reused too, so that the
 	// questions about that content stay the same.

@@ -354,11 +354,12 @@ var flagOptions = map[string]func(*Field){
 	"rows":       func(f *Field) { f.Hints.Rows = true },
 }
 
-// options parses the op tag: required, path, query, header=Name, whole, prepared, secret, personal, unlogged, content, ordered,
-// compared[=entity], segment, filter, blank, perpage, included, min=n, max=n[KiB], schema=n, since=n, only=verb, enum=a|b (enum=permission
-// lists all permissions), id=prefix|prefix, below=level:a|b (prefixes or enum) or below=level:nKiB. The options for Hints are words, clear=help, past,
-// selects, verbatim, on, default=text, pairs=number|item, completes=kind, suggest=a|b,
-// brief=member, identifies, rows, title=heading, show=a|b and section=member.
+// options parses the op tag: required, path, query, header=Name, whole, prepared, secret, personal, unlogged, content,
+// ordered, compared[=entity], segment, filter, blank, perpage, included, min=n, max=n[KiB], schema=n, since=n,
+// only=verb, enum=a|b (enum=permission lists all permissions), id=prefix|prefix, below=level:a|b (prefixes or enum) or
+// below=level:nKiB. The options for Hints are words, clear=help, past, selects, verbatim, on, default=text,
+// pairs=number|item, completes=kind, suggest=a|b, brief=member, identifies, rows, title=heading, show=a|b and
+// section=member.
 func (f *Field) options(tag string) {
 	for o := range strings.SplitSeq(tag, ",") {
 		word, value, _ := strings.Cut(o, "=")

@@ -142,6 +142,7 @@ func Logged(o *Operation, in canon.Value, prepared any) (canon.Value, error) {
 			out = out.With(f.Name, value)
 		}
 	}
+
 	return out, nil
 }
 

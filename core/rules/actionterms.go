@@ -98,6 +98,8 @@ func known(v *op.View, conditions canon.Value) *fault.Fault {
 			case attributeNames[attrPaths], attributeNames[attrUnlessMemberOf]:
 				if !feature.PathConditions.Enabled(v) {
 					why = "requires feature level 12; upgrade all nodes, then run weir db migrate"
+				} else if m.Name == attributeNames[attrPaths] {
+					why = tooNewPath(v, e.Text)
 				}
 			}
 
@@ -115,6 +117,15 @@ func known(v *op.View, conditions canon.Value) *fault.Fault {
 	}
 
 	return nil
+}
+
+// tooNewPath returns the problem of a protected path that is valid only at a higher feature level, or "".
+func tooNewPath(v *op.View, path string) string {
+	if CheckProtectedPath(path, v.FeatureLevel()) == "" || CheckProtectedPath(path, feature.PathReadings.Level()) != "" {
+		return ""
+	}
+
+	return "requires feature level 13 in this spelling; write status instead of data.status, or run weir db migrate"
 }
 
 // elements returns the values of a condition: a single one or a list.
@@ -158,25 +169,25 @@ func unknownKind(v *op.View, kind string) string {
 
 // Unmatchable reports whether an active rule contains a term that no request matches, and where.
 // Such rules were created before terms were validated.
-func Unmatchable(v *op.View, rule urn.ID) (where string, found bool) {
+func Unmatchable(v *op.View, rule urn.ID) (pointer, problem string, found bool) {
 	r, ok := find(v, rule)
 	if !ok || r.Lifecycle != Active || !controlsAccess(r.Type) && r.Type != limits && !r.hides() {
-		return "", false
+		return "", "", false
 	}
-	conditions, f := canon.Parse(r.Body.conditions())
-	if f == nil {
-		f = known(v, conditions)
+
+	conditions, _ := canon.Parse(r.Body.conditions()) // they are stored in canonical form
+	if f := known(v, conditions); f != nil {
+		return f.Items[0].Pointer, f.Detail, true
 	}
-	if f != nil {
-		return f.Detail, true
-	}
+
 	action, _ := conditions.Get(attributeNames[attrAction])
 	for _, e := range elements(action) {
 		if actions := ruleActions(e.Text); !slices.Contains(actions, e.Text) && !tuple.Known(v, e.Text) {
-			return "conditions/action must name " + strings.Join(actions, " and ") + " instead of a plain word", true
+			return "/conditions/action",
+				"conditions/action must name " + strings.Join(actions, " and ") + " instead of a plain word", true
 		}
 	}
-	return "", false
+	return "", "", false
 }
 
 // prepareConditions replaces the conditions by the result of interpret.

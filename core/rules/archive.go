@@ -8,7 +8,8 @@ import (
 
 // RuleInput names a rule.
 type RuleInput struct {
-	ID urn.ID `json:"id" op:"path,id=rul" doc:"the rule ID"`
+	ID       urn.ID `json:"id" op:"path,id=rul" doc:"the rule ID"`
+	Findings bool   `json:"findings,omitempty" op:"query,only=get" doc:"also return why the rule has no effect, or less than it appears to have"`
 }
 
 // Archive archives a rule and ends all its bindings. Cluster administrators can always archive a
@@ -24,7 +25,7 @@ var Archive = op.NewCommand(Ops, op.Spec[RuleInput, Rule]{
 	Result:  example,
 	Undo:    op.Reversible("a rollback, which also restores its bindings"),
 }, func(tx *op.Tx, in RuleInput) (Rule, error) {
-	r, err := findManaged(tx, in.ID, "lifecycle_change")
+	r, err := findEndable(tx, in.ID, "lifecycle_change")
 	if err != nil || r.Lifecycle == Archived {
 		return r.orNone(), err
 	}

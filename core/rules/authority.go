@@ -93,16 +93,34 @@ func findManaged(tx *op.Tx, id urn.ID, action string) (*row, error) {
 	return r, refused
 }
 
+// findEndable is findManaged for a command that only ends the effect of a rule.
+func findEndable(tx *op.Tx, id urn.ID, action string) (*row, error) {
+	if r, ok := find(tx, id); ok && r.overseenByCaller(tx.View()) {
+		return r, nil
+	}
+
+	return findManaged(tx, id, action)
+}
+
 // readable reports whether the caller may read the rule: its administrators and auditors.
 func (r *row) readable(v *op.View) bool {
 	if maySeeAll(v) {
 		return r.inOrg(v)
 	}
-	if r.leftToCaller(v) {
+
+	if r.leftToCaller(v) || r.overseenByCaller(v) {
 		return true
 	}
+
 	right, ok := r.homeRight()
-	return ok && (v.Decide("read", right.Level, right.Target).Allowed || r.Type == TypeRetention && r.inOrg(v) && r.ownedByCaller(v))
+	if ok && v.Decide("read", right.Level, right.Target).Allowed {
+		return true
+	}
+
+	// A rule can deny the owners everything, and they must still find it.
+	mayBeLockedOut := r.Type == TypeRetention || !state.InCommand(v.Now)
+
+	return ok && mayBeLockedOut && r.inOrg(v) && r.ownedByCaller(v)
 }
 
 // inOrg reports whether the rule is within the organization of the call.

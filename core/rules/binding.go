@@ -47,6 +47,7 @@ type Binding struct {
 	UnboundBy  urn.ID     `cbor:"9,keyasint,omitempty" json:"unbound_by,omitempty" doc:"the principal that unbound the rule"`
 	Version    uint64     `cbor:"10,keyasint" json:"version" doc:"increased by each change"`
 	Warning    string     `cbor:"-" json:"warning,omitempty" doc:"in the reply of rule.bind: a likely mistake"`
+	op.Examined
 }
 
 // TableColumns implements op.Listed.
@@ -154,6 +155,8 @@ type counts struct {
 	CreatorQuotas uint64 `cbor:"6,keyasint,omitempty"`
 	// Protections is the number of Denials with the condition paths.
 	Protections uint64 `cbor:"7,keyasint,omitempty"`
+	// Reaching is the number of Denials and Redactions with ReachOrganization.
+	Reaching uint64 `cbor:"8,keyasint,omitempty"`
 }
 
 var countTable = state.NewTable(state.Spec[counts]{
@@ -189,6 +192,10 @@ func (b *Binding) setActive(tx *op.Tx, rule *row, active bool) error {
 	}
 
 	if active {
+		if f := rule.checkHidden(tx, nil); f != nil {
+			return f
+		}
+
 		b.Lifecycle, b.BoundAt, b.BoundBy, b.UnboundAt, b.UnboundBy = Active, tx.Time(), tx.Caller.ID, 0, ""
 	} else {
 		b.Lifecycle, b.UnboundAt, b.UnboundBy = Archived, tx.Time(), tx.Caller.ID

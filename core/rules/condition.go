@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/datapath"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/rules/redaction"
@@ -146,7 +147,7 @@ func parse(raw []byte, level uint64) (conditions, *fault.Fault) {
 			return nil, invalidCondition("/"+canon.Pointer(m.Name), "unknown condition; use one of "+strings.Join(names, ", "))
 		}
 		c := condition{Attribute: attribute(a)}
-		if c.AnyOf, f = c.Attribute.values(m.Value, "/"+m.Name); f != nil {
+		if c.AnyOf, f = c.Attribute.values(m.Value, "/"+m.Name, level); f != nil {
 			return nil, f
 		}
 		cs = append(cs, c)
@@ -156,14 +157,16 @@ func parse(raw []byte, level uint64) (conditions, *fault.Fault) {
 	return cs, cs.checkPaths()
 }
 
-func (a attribute) values(v canon.Value, at string) ([]string, *fault.Fault) {
+func (a attribute) values(v canon.Value, at string, level uint64) ([]string, *fault.Fault) {
 	elems, list := elements(v), v.Kind == canon.Array
 	if a == attrUnlessMemberOf && list {
 		return nil, invalidCondition(at, "must be one scope ID")
 	}
+
 	if len(elems) == 0 || len(elems) > maxValues {
 		return nil, invalidCondition(at, "must be a string or a list of 1 to "+strconv.Itoa(maxValues)+" strings")
 	}
+
 	var values []string
 	for i, e := range elems {
 		where := at
@@ -173,19 +176,20 @@ func (a attribute) values(v canon.Value, at string) ([]string, *fault.Fault) {
 		if e.Kind != canon.String {
 			return nil, invalidCondition(where, "must be a string")
 		}
-		if why := a.check(e.Text); why != "" {
+		if why := a.check(e.Text, level); why != "" {
 			return nil, invalidCondition(where, why)
 		}
 		values = append(values, e.Text)
 	}
+
 	return slicesx.SortUnique(values), nil
 }
 
 // check returns the reason why a value of an attribute is invalid, or "".
-func (a attribute) check(value string) string {
+func (a attribute) check(value string, level uint64) string {
 	switch a {
 	case attrPaths:
-		return CheckProtectedPath(value)
+		return CheckProtectedPath(value, level)
 	case attrScopeID, attrUnlessMemberOf:
 		if !urn.IsValid(urn.ID(value), urn.PrefixScope, urn.PrefixOrg) {
 			return "must be a scope ID"
@@ -199,23 +203,43 @@ func (a attribute) check(value string) string {
 			return "must be an action of the audit trail, such as read or update"
 		}
 	}
+
 	if value == "" || len(value) > maxValue {
 		return "must have 1 to " + strconv.Itoa(maxValue) + " bytes"
 	}
+
 	return ""
 }
 
-// CheckProtectedPath returns the problem of a path in the condition paths, or "". It refuses the spellings of other inputs, which would match nothing.
-func CheckProtectedPath(path string) string {
+// CheckProtectedPath returns the problem of a path in the condition paths at a feature level, or "". It refuses the
+// spellings of other inputs, which would match nothing.
+func CheckProtectedPath(path string, level uint64) string {
+	readings := feature.PathReadings.EnabledAt(level)
 	switch {
-	case strings.HasPrefix(path, "data."):
+	case strings.HasPrefix(path, "data.") && !readings:
 		return "must not begin with data.; write status instead of data.status"
 	case strings.HasPrefix(path, "/"):
 		return "must be a path such as status or address.city, and not a JSON Pointer"
-	case strings.Contains(path, ","):
+	case strings.Contains(path, ",") && !(readings && isFilterPath(path)):
 		return `must be one path; list several as ["status", "price"]`
 	}
-	return redaction.CheckPath(path)
+
+	return pathCheck(level)(path)
+}
+
+func isFilterPath(path string) bool {
+	_, ok := datapath.Portable.Parse(path)
+
+	return ok
+}
+
+// pathCheck returns the function that validates the paths of rules at a feature level.
+func pathCheck(level uint64) func(path string) string {
+	if feature.PathReadings.EnabledAt(level) {
+		return redaction.CheckPath
+	}
+
+	return redaction.CheckLiteralPath
 }
 
 // isAction reports whether a text has the form of an action.

@@ -25,6 +25,8 @@ type Request struct {
 	ObjectType  string
 	Environment urn.ID
 	Connector   urn.ID
+	// Org is the organization of the target. It needs to be set only if Denials.NeedOrg is true.
+	Org urn.ID
 	// Home is the environment that the object is in.
 	Home urn.ID
 	// Group is the group by which the principal has access, if any. The rules of groups that it has not accepted apply only then.
@@ -131,7 +133,7 @@ func (b *ruleCache) general(r *Request) (all []*row) {
 	for _, t := range r.targets() {
 		all = append(all, b.rules(t)...)
 	}
-	all = b.withoutOwn(r, all)
+	all = append(b.withoutOwn(r, all), b.reaching(r.Org)...)
 	if len(b.groupsOf(r.Principal)) == 0 {
 		return all
 	}
@@ -145,11 +147,16 @@ func (b *ruleCache) general(r *Request) (all []*row) {
 }
 
 // withoutOwn removes the rules that belong to the object from a list, if the principal moderates the object. The owner could
-// otherwise publish something that the members of the scope can neither see nor remove.
+// otherwise publish something that the members of the scope can neither see nor remove. It also does so for a recovery.
 func (b *ruleCache) withoutOwn(r *Request, list []*row) []*row {
-	if !slices.ContainsFunc(list, (*row).belongsToObject) || !r.moderates(b.view) {
+	if !slices.ContainsFunc(list, (*row).belongsToObject) {
 		return list
 	}
+
+	if !r.moderates(b.view) && !r.isRecovery(b.view) {
+		return list
+	}
+
 	return slices.DeleteFunc(list, (*row).belongsToObject)
 }
 

@@ -23,12 +23,16 @@ type ruleContent struct {
 	Hides      bool    `json:"hides,omitempty"`
 	Limits     bool    `json:"limits,omitempty"`
 	CallsOnly  bool    `json:"calls_only,omitempty"`
+	WholeOrg   bool    `json:"whole_org,omitempty"`
 }
 
 func knownRule(_ state.View, r *row) op.EntityState {
 	return op.EntityState{
 		ScopeID: r.ScopeID, Version: r.Changes, Ended: r.Lifecycle == Archived, State: r.shown(),
-		Content: ruleContent{r.Body.Effect, r.Body.Priority, r.Body.conditions(), r.Lifecycle, len(r.Body.Hide) > 0, r.Body.Quota != nil, r.Body.CallsOnly},
+		Content: ruleContent{
+			r.Body.Effect, r.Body.Priority, r.Body.conditions(), r.Lifecycle,
+			len(r.Body.Hide) > 0, r.Body.Quota != nil, r.Body.CallsOnly, r.Body.WholeOrg,
+		},
 	}
 }
 

@@ -1,11 +1,12 @@
 package rules
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
+	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/slicesx"
-	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -25,23 +26,27 @@ type Situation struct {
 	Org    ScopeRoles
 	// Paths are the paths that the request changes.
 	Paths []string
+	// On is the subject of the request. With InOrg, the rules that are bound to Org and name an action apply too.
+	On    Subject
+	InOrg bool
 	// IsMember is as in Denials.
 	IsMember func(scope urn.ID) bool
 }
 
 // Judged is the evaluation of one rule for a request.
 type Judged struct {
-	RuleID     urn.ID    `json:"rule_id" doc:"the rule ID"`
-	Name       string    `json:"name" doc:"the name of the rule"`
-	Type       string    `json:"rule_type" doc:"the type of the rule"`
-	Version    uint64    `json:"version" doc:"the current version of the rule"`
-	Effect     string    `json:"effect" doc:"allow or deny"`
-	Priority   int64     `json:"priority" doc:"the priority of the rule"`
-	TargetType string    `json:"target_type" doc:"the type of the target that the rule is bound to"`
-	TargetID   string    `json:"target_id" doc:"the ID of that target"`
-	Matched    bool      `json:"matched" doc:"whether all conditions match"`
-	Conditions []Compare `json:"conditions" doc:"the result of each condition"`
-	Reason     string    `json:"reason" doc:"the result as text"`
+	RuleID       urn.ID    `json:"rule_id" doc:"the rule ID"`
+	Name         string    `json:"name" doc:"the name of the rule"`
+	Type         string    `json:"rule_type" doc:"the type of the rule"`
+	Version      uint64    `json:"version" doc:"the current version of the rule"`
+	Effect       string    `json:"effect" doc:"allow or deny"`
+	Priority     int64     `json:"priority" doc:"the priority of the rule"`
+	TargetType   string    `json:"target_type" doc:"the type of the target that the rule is bound to"`
+	TargetID     string    `json:"target_id" doc:"the ID of that target"`
+	Matched      bool      `json:"matched" doc:"whether all conditions match, and the rule can deny the request from its target"`
+	Conditions   []Compare `json:"conditions" doc:"the result of each condition"`
+	Reason       string    `json:"reason" doc:"the result as text"`
+	ThroughScope bool      `json:"through_scope,omitempty" doc:"true if the rule matches only the access through a scope, so that other ways remain"`
 }
 
 // Compare is the result of one condition.
@@ -54,58 +59,105 @@ type Compare struct {
 
 // EvaluateAll evaluates all active access rules that apply to a request, including those that do
 // not match. It returns each rule once, ordered by descending priority.
-func EvaluateAll(v state.View, r Request, s Situation) []Judged {
+func EvaluateAll(v *op.View, r Request, s Situation) []Judged {
 	b := ruleCache{view: v, count: loadCounts(v), keep: func(r *row) bool { return r.Lifecycle == Active }, read: map[target][]*row{}}
-	in := func(scope ScopeRoles) facts {
+	in := func(scope ScopeRoles) place {
 		f := r.facts()
 		f[attrScopeID], f[attrRole], f[attrPaths] = one(string(scope.Scope)), scope.Roles, s.Paths
-		return f
+		return place{f, scope.Scope != ""}
 	}
-	places := append([]facts{in(ScopeRoles{})}, slicesx.Map(s.Scopes, in)...)
-	found := candidates{isMember: s.IsMember}
+	places := append([]place{in(ScopeRoles{})}, slicesx.Map(s.Scopes, in)...)
+
+	found := candidates{isMember: s.IsMember, isEffect: r.Effect}
+	action := ActionIn(v, r.Action)
+	found.enforces = func(rule *row, t target) bool {
+		p := rule.placement(v, t)
+		return action.DeniesCaller(p) || action.Denies(p, s.On&(action.On|action.Also))
+	}
+
 	for _, t := range b.targets(&r) {
 		found.add(b.withoutOwn(&r, slices.Clone(b.rules(t))), t, places)
 	}
+
+	org := target{TargetScope, string(s.Org.Scope)}
+	inOrg := place{facts: in(s.Org).facts}
+	for _, rule := range b.rules(org) {
+		switch {
+		case rule.Body.WholeOrg:
+			found.add([]*row{rule}, org, append([]place{inOrg}, places[1:]...))
+		case rule.has(attrPaths):
+			found.add([]*row{rule}, org, []place{inOrg})
+		case s.InOrg && rule.has(attrAction) && !rule.Body.CallsOnly:
+			asInOrg := found
+			asInOrg.enforces = func(*row, target) bool { return true }
+			asInOrg.add([]*row{rule}, org, []place{inOrg})
+			found.all = asInOrg.all
+		}
+	}
+
 	for i, scope := range s.Scopes {
 		t := target{TargetScope, string(scope.Scope)}
 		found.add(b.rules(t), t, places[i+1:i+2])
 	}
-	org := target{TargetScope, string(s.Org.Scope)}
-	found.add(slices.DeleteFunc(slices.Clone(b.rules(org)), func(r *row) bool { return !r.has(attrPaths) }), org, []facts{in(s.Org)})
+
 	slices.SortFunc(found.all, func(a, b candidate) int { return compareRules(a.row, b.row) })
 	return slicesx.Map(found.all, func(c candidate) Judged { return c.shown() })
 }
 
+// KeepOtherWays marks the rules that deny only the access through a scope as not matching, for a principal that has
+// another way.
+func KeepOtherWays(judged []Judged) {
+	for i := range judged {
+		if j := &judged[i]; j.Matched && j.ThroughScope && j.Effect == Deny {
+			j.Matched = false
+			j.Reason = "the rule denies only the access through a scope, and the principal has access in another way"
+		}
+	}
+}
+
+// place has the facts of a request for one way of access, or for all of them.
+type place struct {
+	facts
+	throughScope bool
+}
+
 // candidate is a rule with the facts for which it matches, or was last evaluated.
 type candidate struct {
-	row     *row
-	to      target
-	facts   *facts
+	row *row
+	to  target
+	place
 	matched bool
+	// exemption is the reason why the rule does not match although its conditions do.
+	exemption string
 }
 
 type candidates struct {
 	all      []candidate
 	isMember func(scope urn.ID) bool
+	// enforces reports whether a rule can deny the request from a target. isEffect is Request.Effect.
+	enforces func(r *row, t target) bool
+	isEffect bool
 }
 
 // add evaluates the rules of a target. For each rule, it keeps the first facts that match,
 // otherwise the last ones.
-func (cs *candidates) add(list []*row, t target, places []facts) {
+func (cs *candidates) add(list []*row, t target, places []place) {
 	for _, r := range list {
 		c := candidate{row: r, to: t}
 		var memberships []string
 		if scope := r.Body.exemptScope(); scope != "" && cs.isMember(scope) {
 			memberships = one(string(scope))
 		}
-		for _, f := range places {
-			f[attrUnlessMemberOf] = memberships
-			c.facts = &f
-			if r.Body.When.hold(c.facts) {
-				c.matched = true
+
+		for _, c.place = range places {
+			c.facts[attrUnlessMemberOf] = memberships
+			if r.Body.When.hold(&c.facts) {
+				c.exemption = cs.exemption(r, t)
+				c.matched = c.exemption == ""
 				break
 			}
 		}
+
 		known := slices.IndexFunc(cs.all, func(x candidate) bool { return x.row.ID == r.ID })
 		switch {
 		case known < 0:
@@ -116,11 +168,24 @@ func (cs *candidates) add(list []*row, t target, places []facts) {
 	}
 }
 
+// exemption returns the reason why a rule whose conditions hold does not apply, or "".
+func (cs *candidates) exemption(r *row, t target) string {
+	if cs.isEffect && r.Body.CallsOnly {
+		return "the action is only an effect of the call, and the rule has effects: false"
+	}
+
+	if !cs.enforces(r, t) {
+		return "the conditions match, but such a rule cannot deny this call from a target of the type " + t.kind
+	}
+
+	return ""
+}
+
 func (c *candidate) shown() Judged {
 	j := Judged{
 		RuleID: c.row.ID, Name: c.row.Name, Type: c.row.Type, Version: c.row.Version, Effect: c.row.Body.Effect,
 		Priority: c.row.Body.Priority, TargetType: c.to.kind, TargetID: c.to.id, Matched: c.matched,
-		Conditions: []Compare{}, Reason: "all conditions match",
+		Conditions: []Compare{}, Reason: "all conditions match", ThroughScope: c.matched && c.throughScope,
 	}
 	if len(c.row.Body.When) == 0 {
 		j.Reason = "the rule has no conditions and always matches"
@@ -128,7 +193,7 @@ func (c *candidate) shown() Judged {
 	for i := range c.row.Body.When {
 		when := &c.row.Body.When[i]
 		actual := append([]string{}, c.facts[when.Attribute]...)
-		x := Compare{attributeNames[when.Attribute], when.holds(c.facts), when.AnyOf, actual}
+		x := Compare{attributeNames[when.Attribute], when.holds(&c.facts), when.AnyOf, actual}
 		switch {
 		case x.Matched:
 		case when.Attribute == attrUnlessMemberOf:
@@ -142,6 +207,8 @@ func (c *candidate) shown() Judged {
 		}
 		j.Conditions = append(j.Conditions, x)
 	}
+
+	j.Reason = cmp.Or(c.exemption, j.Reason)
 	return j
 }
 

@@ -14,10 +14,11 @@ import (
 
 // ListInput filters rules.
 type ListInput struct {
-	Type       string `json:"rule_type,omitempty" op:"query,enum=access|sharing|visibility|ownership|constraint|redaction|rate_limit|quota|feature_flag" doc:"only rules of this type"`
+	Type       string `json:"rule_type,omitempty" op:"query,enum=access|sharing|visibility|ownership|constraint|redaction|retention|rate_limit|quota|feature_flag" doc:"only rules of this type"`
 	Effect     string `json:"effect,omitempty" op:"query,enum=allow|deny" doc:"only rules with this effect"`
 	ActiveOnly *bool  `json:"active_only,omitempty" op:"query" doc:"whether to list only active rules; default true"`
 	Accepted   bool   `json:"accepted,omitempty" op:"query" doc:"omit rules that you administer only by an offer"`
+	Findings   bool   `json:"findings,omitempty" op:"query,perpage" doc:"also return why each rule has no effect, or less than it appears to have"`
 	op.Paging
 }
 
@@ -25,7 +26,7 @@ type ListInput struct {
 // rules.
 var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Rule]]{
 	Name:    "list",
-	Schema:  2,
+	Schema:  3,
 	Summary: "List the rules that you administer, highest priority first.",
 	Route:   "GET /v1/rules",
 	Access:  op.Anyone("list"),
@@ -42,6 +43,8 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Rule]]{
 		return op.Page[Rule]{}, f
 	}
 	found := byPriority.Scan(v, state.Range{Prefix: state.Key(key.RulePriority), After: last})
+	examine := state.Wired[Wiring](v).Examine(v)
+
 	show := func(r *row) (Rule, bool) {
 		if !in.wants(r) || !r.readable(v) {
 			return Rule{}, false
@@ -49,7 +52,13 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Rule]]{
 		if home, _ := r.homeRight(); in.Accepted && !maySeeAll(v) && !consent.Sees(v, home.Target) {
 			return Rule{}, false
 		}
-		return r.output(v), true
+
+		out := r.output(v)
+		if in.Findings {
+			out.SetFindings(examine(r.ID))
+		}
+
+		return out, true
 	}
 	return op.PageBy(found, in.Paging, show, func(r *row) op.Cursor {
 		return op.Cursor(strconv.FormatInt(r.Body.Priority, 10) + "/" + string(r.ID))

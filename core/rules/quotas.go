@@ -83,19 +83,3 @@ func (b *Binding) quota(v state.View) (Quota, bool) {
 	}
 	return Quota{r.ID, string(b.ID) + "." + strconv.FormatUint(b.Version, 10), r.Body.Quota.Type, r.Body.Quota.Max}, true
 }
-
-// quotaWithoutEffect is WithoutEffect for an active quota rule.
-func (r *row) quotaWithoutEffect(v state.View) string {
-	if !r.limits() {
-		return `the quota rule has no effect; save the conditions {"object_type": TYPE, "quota": {"max_count": NUMBER}} with rule.update, or archive the rule`
-	}
-	for b := range state.Where(byRule.Under(v, r.ID), func(b *Binding) bool { return b.Lifecycle == Active }) {
-		if _, ok := b.quota(v); !ok {
-			return "the quota rule has no effect on scopes, because its max_count is above 10,000; lower it, or use the quota stored_objects"
-		}
-		if b.TargetType != TargetScope && b.TargetType != TargetPrincipal && b.target() != (target{TargetObjectType, r.Body.Quota.Type}) {
-			return "the quota rule has a binding without effect; bind it to a scope, a principal, or the type in its conditions"
-		}
-	}
-	return ""
-}

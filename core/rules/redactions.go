@@ -23,7 +23,7 @@ const (
 )
 
 // parseRedaction sets When and Hide from the conditions of a redaction rule. A rule without paths stays unchecked.
-func (b *body) parseRedaction() *fault.Fault {
+func (b *body) parseRedaction(level uint64) *fault.Fault {
 	all, f := canon.Parse(b.Other)
 	paths, ok := all.Get(memberRedactions)
 	if !ok {
@@ -33,7 +33,7 @@ func (b *body) parseRedaction() *fault.Fault {
 		switch a := attribute(max(slices.Index(attributeNames[:], m.Name), 0)); {
 		case a == attrPrincipalKind, a == attrObjectType, a == attrRole:
 			c := condition{Attribute: a}
-			if c.AnyOf, f = a.values(m.Value, "/"+m.Name); f != nil {
+			if c.AnyOf, f = a.values(m.Value, "/"+m.Name, level); f != nil {
 				return f
 			}
 			b.When = append(b.When, c)
@@ -41,8 +41,9 @@ func (b *body) parseRedaction() *fault.Fault {
 			return invalidCondition("/"+canon.Pointer(m.Name), "unknown condition; use one of redactions, object_type, principal_kind, role")
 		}
 	}
+
 	var mistake *redaction.Mistake
-	if b.Hide, mistake = redaction.Parse(paths); mistake != nil {
+	if b.Hide, mistake = redaction.ParseWith(paths, pathCheck(level)); mistake != nil {
 		return invalidCondition("/"+memberRedactions+mistake.Pointer, mistake.Detail)
 	}
 	return nil
@@ -123,9 +124,30 @@ func LoadRedactions(v state.View) *Redactions {
 	return &Redactions{newRuleCache(v, count, true)}
 }
 
-// OfOwner returns the rules that apply to the owner of an object.
-func (d *Redactions) OfOwner(r *Request) []redaction.Rule {
-	return matching(nil, d.book.rules(target{TargetPrincipal, string(r.Principal)}), new(r.facts()))
+// OfOwner returns the rules that apply to the owner of an object of an organization, which may be empty. roles is as
+// for Denials.DeniesThrough.
+func (d *Redactions) OfOwner(r *Request, org urn.ID, roles func(scope urn.ID) []string) []redaction.Rule {
+	found := matching(nil, d.book.rules(target{TargetPrincipal, string(r.Principal)}), new(r.facts()))
+
+	return d.withReaching(found, r, org, roles)
+}
+
+// withReaching appends the rules with ReachOrganization that match the reader's role in an organization.
+func (d *Redactions) withReaching(
+	found []redaction.Rule, r *Request, org urn.ID, roles func(scope urn.ID) []string,
+) []redaction.Rule {
+	list := d.book.reaching(org)
+	if len(list) == 0 {
+		return found
+	}
+
+	d.book.chargeMatch(list)
+	f := r.facts()
+	if slices.ContainsFunc(list, (*row).needsRole) {
+		f[attrRole] = roles(org)
+	}
+
+	return matching(found, list, &f)
 }
 
 // Through returns the rules that apply to one way of access to an object of an organization, which may be empty. The way depends on some
@@ -134,7 +156,7 @@ func (d *Redactions) Through(r *Request, org urn.ID, roles func(scope urn.ID) []
 	general := append(d.book.general(r), d.book.rules(target{TargetScope, string(org)})...)
 	d.book.chargeMatch(general)
 	f := r.facts()
-	found := matching(nil, general, &f)
+	found := d.withReaching(matching(nil, general, &f), r, org, roles)
 	for _, scope := range scopes {
 		if scope == "" {
 			continue
@@ -157,24 +179,4 @@ func matching(found []redaction.Rule, list []*row, f *facts) []redaction.Rule {
 		}
 	}
 	return found
-}
-
-// WithoutEffect returns the reason why an active rule of the type redaction, quota, retention or feature_flag has no effect, or "".
-func WithoutEffect(v state.View, id urn.ID) string {
-	r, ok := find(v, id)
-	switch {
-	case !ok || r.Lifecycle != Active || r.hides():
-	case r.Type == "feature_flag":
-		return "rules of the type feature_flag have no effect; store the flag as the setting flag.NAME of a scope, and archive the rule"
-	case r.Type == TypeQuota:
-		return r.quotaWithoutEffect(v)
-	case r.Type == TypeRetention:
-		return r.retentionWithoutEffect(v)
-	case r.Type != TypeRedaction:
-	case len(canon.Peek(r.Body.Other, memberRedactions)) > len("{}"):
-		return "the redaction rule has no effect, because it was written before feature level 11; check its conditions, and save them with rule.update"
-	default:
-		return "the redaction rule has no effect, because its conditions have no paths in redactions; add them, or archive the rule"
-	}
-	return ""
 }

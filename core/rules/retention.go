@@ -27,11 +27,12 @@ func parseRetention(raw op.JSON) (x retain.Target, f *fault.Fault) {
 	if f != nil {
 		return x, f
 	}
+
 	for _, m := range all.Members {
 		at := "/" + canon.Pointer(m.Name)
 		switch m.Name {
 		case attributeNames[attrObjectType]:
-			x.Types, f = attrObjectType.values(m.Value, at)
+			x.Types, f = attrObjectType.values(m.Value, at, 0)
 		case TypeRetention:
 		default:
 			f = invalidCondition(at, "unknown condition; use object_type and retention")
@@ -40,10 +41,12 @@ func parseRetention(raw op.JSON) (x retain.Target, f *fault.Fault) {
 			return x, f
 		}
 	}
+
 	terms, _ := all.Get(TypeRetention)
 	if at, problem := x.Parse(terms); problem != "" {
 		f = invalidCondition("/retention"+at, problem)
 	}
+
 	return x, f
 }
 
@@ -137,23 +140,4 @@ func selectsFiles(types []string, t target) bool {
 		return t == allFiles
 	}
 	return slices.Contains(types, objects.FileType)
-}
-
-// retentionWithoutEffect is WithoutEffect for an active retention rule.
-func (r *row) retentionWithoutEffect(v state.View) string {
-	terms, _ := parseRetention(r.Body.Other)
-	b, known := bound(v, r.ID, allFiles)
-	boundToFiles := known && b.Lifecycle == Active
-	switch {
-	case !boundToFiles && !slices.Contains(terms.Types, objects.FileType):
-		return ""
-	case terms.Action == retain.Cool:
-		return "the retention rule has no effect on files, because they have no tiers; use the action delete or purge for weir.file"
-	case !r.MayCoverFiles:
-		return "the retention rule has no effect on files, because it was created before feature level 12; check its period, and create it again at that level"
-	case !selectsFiles(terms.Types, allFiles):
-		return "the retention rule has no effect on files, because its condition object_type omits weir.file; for the files of one type, " +
-			"name weir.file in the condition and bind the rule to that type"
-	}
-	return ""
 }

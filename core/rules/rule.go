@@ -82,6 +82,8 @@ type body struct {
 	Quota *quotaTerms `cbor:"6,keyasint,omitempty"`
 	// CallsOnly is effects: false. The rule then applies only to the action of a call; see Request.Effect.
 	CallsOnly bool `cbor:"7,keyasint,omitempty"`
+	// WholeOrg is ReachOrganization.
+	WholeOrg bool `cbor:"8,keyasint,omitempty"`
 }
 
 func (b *body) conditions() op.JSON {
@@ -113,7 +115,8 @@ func (b *body) setEffects(kind string, effects *bool) *fault.Fault {
 
 func (b *body) equal(c *body) bool {
 	return b.Effect == c.Effect && b.Priority == c.Priority && string(b.conditions()) == string(c.conditions()) &&
-		len(b.Hide) == len(c.Hide) && (b.Quota == nil) == (c.Quota == nil) && b.CallsOnly == c.CallsOnly
+		len(b.Hide) == len(c.Hide) && (b.Quota == nil) == (c.Quota == nil) && b.CallsOnly == c.CallsOnly &&
+		b.WholeOrg == c.WholeOrg
 }
 
 // version is one immutable version of a rule.
@@ -176,6 +179,15 @@ func (r *row) append(tx *op.Tx, reason string) {
 
 // put writes the rule after a change and updates the counts. It fails if the rule begins to hide fields, and one of its targets is full.
 func (r *row) put(tx *op.Tx, before *row) error {
+	var hidden []redaction.Field
+	if before.hides() {
+		hidden = before.Body.Hide
+	}
+
+	if f := r.checkHidden(tx, hidden); f != nil {
+		return f
+	}
+
 	r.Changes++
 	r.UpdatedAt = tx.Time()
 	updateCounts(tx, func(t *counts) {
@@ -196,6 +208,12 @@ func (r *row) put(tx *op.Tx, before *row) error {
 		}
 		if r.hides() {
 			t.Redactions++
+		}
+		if before.reachesOrg() {
+			t.Reaching--
+		}
+		if r.reachesOrg() {
+			t.Reaching++
 		}
 		if before.limitsCreators() {
 			t.CreatorQuotas--
@@ -233,6 +251,7 @@ type Rule struct {
 	Priority    int64      `json:"priority" doc:"the position in lists and reports, highest first; it does not affect the verdict"`
 	Conditions  op.JSON    `json:"conditions" doc:"the conditions under which the rule matches; without conditions it always matches"`
 	Effects     *bool      `json:"effects,omitempty" doc:"for a rule that controls access, whether its actions also apply to other calls with that effect, such as rollbacks; absent below feature level 12"`
+	Reach       string     `json:"reach,omitempty" doc:"organization if the rule covers all objects and scopes of the organization that it is bound to; otherwise absent"`
 	ScopeID     *urn.ID    `json:"scope_id" doc:"the scope that the rule is restricted to; null if none"`
 	ObjectID    *urn.ID    `json:"object_id" doc:"the object that the rule is restricted to; null if none"`
 	Lifecycle   string     `json:"lifecycle" doc:"active or archived"`
@@ -267,6 +286,7 @@ func (r *row) shown() Rule {
 		ID: r.ID, Name: r.Name, Description: r.Description, Type: r.Type, Effect: r.Body.Effect, Priority: r.Body.Priority,
 		Conditions: r.Body.conditions(), ScopeID: optional.Of(r.ScopeID), ObjectID: optional.Of(r.ObjectID), Lifecycle: r.Lifecycle,
 		Version: r.Version, CreatedAt: r.CreatedAt, CreatedBy: r.CreatedBy, UpdatedAt: r.UpdatedAt, EntryID: r.EntryID, Effects: r.Body.optedOut(),
+		Reach: r.Body.reach(),
 	}
 }
 

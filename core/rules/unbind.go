@@ -28,7 +28,7 @@ var Unbind = op.NewCommand(Ops, op.Spec[UnbindInput, op.Nothing]{
 	Validate: func(in *UnbindInput) *fault.Fault { return target{in.TargetType, in.TargetID}.check() },
 }, func(tx *op.Tx, in UnbindInput) (op.Nothing, error) {
 	none := op.Nothing{}
-	r, err := findManaged(tx, in.ID, "rule_change")
+	r, err := findEndable(tx, in.ID, "rule_change")
 	if err != nil {
 		return none, err
 	}

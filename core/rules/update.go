@@ -16,6 +16,7 @@ type UpdateInput struct {
 	Effect     string  `json:"effect,omitempty" op:"enum=allow|deny" doc:"allow or deny"`
 	Priority   *int64  `json:"priority,omitempty" op:"min=-1000000,max=1000000" doc:"the position in lists and reports, highest first"`
 	Effects    *bool   `json:"effects,omitempty" op:"schema=2,since=12" doc:"false limits the rule to the calls whose own action it names, so that a rule against update or delete allows rollbacks"`
+	Reach      string  `json:"reach,omitempty" op:"enum=scope|organization,schema=3,since=13" doc:"organization makes a rule that is bound to an organization cover all of its objects and scopes, by every way of access, owners included; scope, the default, covers only access through the organization itself"`
 	Reason     string  `json:"reason,omitempty" op:"max=1024" doc:"the reason, for the history"`
 	Version    uint64  `json:"version,omitempty" op:"min=1" doc:"the expected current version; the request fails if it has changed"`
 	op.Strictness
@@ -24,7 +25,7 @@ type UpdateInput struct {
 // Update adds a new version of a rule, which takes effect immediately.
 var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Rule]{
 	Name:      "update",
-	Schema:    2,
+	Schema:    3,
 	Summary:   "Update a rule by adding a new version.",
 	Route:     "PATCH /v1/rules/{id}",
 	Access:    op.Anyone("rule_change"),
@@ -92,7 +93,8 @@ func (in *UpdateInput) over(r *row, level uint64) (body, *fault.Fault) {
 		return content, f
 	}
 	content.CallsOnly = r.Body.CallsOnly
-	f = content.setEffects(r.Type, in.Effects)
+	content.WholeOrg = r.Body.WholeOrg
+	f = cmp.Or(content.setEffects(r.Type, in.Effects), content.setReach(r, in.Reach))
 	return content, f
 }
 

@@ -26,6 +26,7 @@ type Version struct {
 	Priority   int64      `json:"priority" doc:"the position in lists and reports"`
 	Conditions op.JSON    `json:"conditions" doc:"the conditions under which the rule matches"`
 	Effects    *bool      `json:"effects,omitempty" doc:"false if the version applies only to the calls whose own action it names; absent otherwise"`
+	Reach      string     `json:"reach,omitempty" doc:"organization if the version covers all of the organization; absent otherwise"`
 	CreatedAt  state.Time `json:"created_at" doc:"when the version was created"`
 	CreatedBy  urn.ID     `json:"created_by" doc:"the principal that created the version"`
 	Reason     string     `json:"change_reason" doc:"the reason that the principal stated"`
@@ -66,7 +67,8 @@ var Versions = op.NewQuery(Ops, op.Spec[VersionsInput, op.Page[Version]]{
 	show := func(x *version) (Version, bool) {
 		return Version{
 			ID: x.ID, RuleID: x.RuleID, Number: x.Number, Effect: x.Body.Effect, Priority: x.Body.Priority,
-			Conditions: x.Body.conditions(), Effects: x.Body.optedOut(), CreatedAt: x.CreatedAt, CreatedBy: x.CreatedBy, Reason: x.Reason,
+			Conditions: x.Body.conditions(), Effects: x.Body.optedOut(),
+			Reach: x.Body.reach(), CreatedAt: x.CreatedAt, CreatedBy: x.CreatedBy, Reason: x.Reason,
 		}, true
 	}
 	return op.EagerPageBy(versions.Scan(v, within), in.Paging, show, func(x *version) op.Cursor { return op.CursorOf(x.Number) }), nil

@@ -9,9 +9,10 @@ import (
 // longest is the number of characters beyond which words are similar only if their folded forms are equal.
 const longest = 64
 
-// Closest returns the candidate that is most similar to a word, the first of several; false if none is similar. Words are
-// similar if they differ in case, in separators, in the ending of a plural, or by a typing error: one, or two from 8 letters on.
-// Words that differ only in their digits, such as line1 and line2, are not. A candidate that equals the word is skipped.
+// Closest returns the candidate that is most similar to a word, the first of several; false if none is similar. Words
+// are similar if they differ in case, in separators, in the ending of a plural, or by a typing error: one, or two from
+// 8 letters on. Words that differ only in their digits, such as line1 and line2, are not. A candidate that equals the
+// word is skipped.
 //
 // The result depends on Unicode tables, so it must not decide the outcome of a logged command.
 func Closest(word string, candidates []string) (closest string, found bool) {

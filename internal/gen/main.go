@@ -37,6 +37,7 @@ func files(root string) ([]file, error) {
 		{"docs/reference/go.md", goPage},
 		{"docs/reference/faults.md", faults()},
 		{"docs/reference/checks.md", checksPage},
+		{"docs/reference/actions.md", actionsPage()},
 		{erasureGuide, erasurePage},
 		{"docs/reference/settings.md", generated + setting.Reference()},
 		{"deploy/weir.conf.sample", setting.Sample()},

@@ -2,8 +2,8 @@ package importplan
 
 import (
 	"slices"
-	"strings"
 
+	"github.com/weir-store/weir/core/datapath"
 	"github.com/weir-store/weir/internal/datafile"
 )
 
@@ -13,9 +13,15 @@ type HiddenPaths [][]string
 // ParseHidden parses the member redacted of an object.
 func ParseHidden(redacted []string) (hidden HiddenPaths) {
 	for _, path := range redacted {
-		path, _, _ = strings.Cut(path, "[")
-		hidden = append(hidden, strings.Split(path, "."))
+		for _, reading := range datapath.Readings(path) {
+			if list := slices.IndexFunc(reading, func(s datapath.Step) bool { return s.Lists > 0 }); list >= 0 {
+				reading = reading[:list+1]
+			}
+
+			hidden = append(hidden, reading.Names())
+		}
 	}
+
 	return hidden
 }
 

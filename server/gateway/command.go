@@ -58,6 +58,7 @@ func (w *write) run(ctx context.Context) (*op.Reply, error) {
 		setRepeatable(w.call, false)
 		return w.gateway.runLongPoll(ctx, w.call, w.caller, w.command)
 	}
+
 	for err == nil {
 		err = runStages(ctx,
 			w.rehearse,    // compute what the state machine must not, such as the verdict of a schema
@@ -71,9 +72,11 @@ func (w *write) run(ctx context.Context) (*op.Reply, error) {
 		}
 		err = w.prepareRetry(ctx, err) // catch up with the log; validate again after an outdated key
 	}
+
 	if w.unknown != nil && isRetryable(err) { // the later error would claim that nothing has happened
 		return nil, w.unknown
 	}
+
 	return w.reply, err
 }
 

@@ -77,22 +77,29 @@ func TestRulesCannotKeepEachOther(t *testing.T) {
 		}
 		bound = append(bound, rules.BindInput{ID: r.ID, TargetType: rules.TargetPrincipal, TargetID: "root"})
 	}
+
 	for _, in := range bound {
 		if _, err := rules.Bind.Call(ctx, root, in); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	note := objects.CreateInput{Type: "note", Data: op.JSON(`{}`)}
 	if _, err := objects.Create.Call(ctx, root, note); err != nil {
 		t.Fatal(err)
 	}
+
 	if _, err := objects.Create.Call(ctx, root, note); !fault.Is(err, fault.RateLimited) {
 		t.Fatalf("a second note: %v", err)
 	}
+
 	if _, err := rules.Archive.Call(ctx, root, rules.RuleInput{ID: bound[0].ID}); err != nil {
 		t.Errorf("archive: %v", err)
 	}
-	if _, err := rules.Unbind.Call(ctx, root, rules.UnbindInput(bound[1])); err != nil {
+
+	if _, err := rules.Unbind.Call(ctx, root, rules.UnbindInput{
+		ID: bound[1].ID, TargetType: bound[1].TargetType, TargetID: bound[1].TargetID,
+	}); err != nil {
 		t.Errorf("unbind: %v", err)
 	}
 }

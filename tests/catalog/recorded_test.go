@@ -43,6 +43,8 @@ func TestRecordedRulesWithUnknownWords(t *testing.T) {
 		if out := recorded(t, s, rules.Create.Operation, `{"name":"r","rule_type":"access","effect":"deny","conditions":`+conditions+`}`); !strings.Contains(out, conditions) {
 			t.Errorf("%s is applied as %s", conditions, out)
 		}
+
+		want++ // it has no target
 		if unknown {
 			want++
 		}

@@ -32,6 +32,7 @@ var adjustments = map[string]func(*verb){
 	"object.modify":       (*verb).refuseRepeats,
 	"org.members":         (*verb).hideEnded,
 	"rollback.create":     (*verb).shortenOutcome,
+	"rule.create":         (*verb).targetFlags,
 	"schedule.apply":      (*verb).nameArgument,
 	"scope.members":       (*verb).nameFormerMembers,
 	"scope.update":        (*verb).publicFlags,

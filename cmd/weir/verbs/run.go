@@ -255,8 +255,8 @@ func printWarning(c *cobra.Command, text string) {
 	}
 }
 
-// Warn prints the members findings and warnings of an answer or of the results of a batch, each once, and a warning for each
-// quota that the call exceeded.
+// Warn prints the members findings and warnings of an answer or of the results of a batch, each once, and a warning for
+// each quota that the call exceeded.
 func Warn(c *cobra.Command, reply *op.Reply) {
 	type result struct {
 		Warnings []string `json:"warnings"`

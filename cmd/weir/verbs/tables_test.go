@@ -129,8 +129,8 @@ func TestDiffDoesNotCallHiddenMembersEqual(t *testing.T) {
 	root, ann, bob := &desk{t: t, store: s, token: s.Root}, &desk{t: t, store: s, token: s.Token("ann")}, &desk{t: t, store: s, token: s.Token("bob")}
 	team := ann.run("scope create --name Team -o name")
 	ann.run("scope add-member " + team + " --principal-id bob --role viewer")
-	rule := root.run(`rule create --name hide --rule-type redaction --effect deny --conditions {"object_type":"ticket","redactions":{"cost":{}}} -o name`)
-	root.run("rule bind " + rule + " --target-type scope --target-id " + team)
+	root.run(`rule create --name hide --rule-type redaction --effect deny --target-type scope --target-id ` + team +
+		` --conditions {"object_type":"ticket","redactions":{"cost":{}}}`)
 	ticket := ann.run(`object create --type ticket --data {"cost":5} -o name --share ` + team)
 	ann.run(`object patch ` + ticket + ` --patch {"cost":7}`)
 	bob.expect("object diff "+ticket, `no differences in the fields that you can see\n hidden from you: cost$`)

@@ -105,19 +105,24 @@ func (d *dependencies) object(id urn.ID) {
 	if !ok {
 		return
 	}
+
 	if h.OrgID != "" {
 		d.add(h.OrgID)
 		d.member(h.OrgID, d.subject)
+		d.rules(rules.TargetScope, string(h.OrgID))
 	}
+
 	d.rules(rules.TargetObject, string(id))
 	d.rules(rules.TargetObjectType, h.Type)
 	if h.IsFile() {
 		d.object(h.ParentID)
 		return
 	}
+
 	if h.IsDraft() {
 		d.object(h.OriginalID)
 	}
+
 	for _, t := range pastTuples(d.view, d.subject, id) {
 		d.add(t.ID)
 		if t.Stay == "" {
@@ -127,6 +132,7 @@ func (d *dependencies) object(id urn.ID) {
 			d.member(first.ScopeID, d.subject)
 		}
 	}
+
 	reached := reachedBy(d.view, d.subject)
 	eachShare(d.view, id, "", "", func(p *tenancy.Projection) bool {
 		d.publicShare(h, p)

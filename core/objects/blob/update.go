@@ -129,11 +129,19 @@ func (in *UpdateInput) checkMask(tx *op.Tx, file *objects.Header) error {
 	if len(in.Metadata) == 0 {
 		return nil
 	}
+
 	mask := tx.View().Mask(file.ID)
+	texts := []op.Text{input(tx, in.Metadata)}
+	if mask != nil && feature.PathReadings.Enabled(tx) { // a hidden path can lead through a list that it does not name
+		texts = append(texts, dataOf(tx, newest(tx, file)))
+	}
+
 	protected, err := objects.Holds(tx, []string{"file-mask", mask.Encode()}, func(texts [][]byte) bool {
-		patch, _ := canon.Parse(texts[0]) // the decoder has accepted it
-		return mask.Protects(canon.Value{Kind: canon.Object}.With("metadata", patch), canon.Value{})
-	}, input(tx, in.Metadata))
+		metadata, _ := canon.Parse(texts[0]) // the decoder has accepted it
+		patch := canon.Value{Kind: canon.Object}.With("metadata", metadata)
+
+		return mask.Protects(patch, canon.Value{}) || (len(texts) > 1 && mask.ReplacesList(patch, texts[1]))
+	}, texts...)
 	if protected {
 		return tx.View().RequireUnredacted("update", file.ID)
 	}

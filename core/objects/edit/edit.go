@@ -138,9 +138,9 @@ func touches(patch canon.Value, path []string) bool {
 }
 
 // HiddenPart returns the name of a part that names a hidden path, or a value around one; empty if there is none. The answer does
-// not depend on the data.
-func (e *Edit) HiddenPart(mask *redaction.Mask) string {
-	if len(e.set.Members) > 0 && mask.Protects(e.set, canon.Value{}) {
+// not depend on hidden data.
+func (e *Edit) HiddenPart(mask *redaction.Mask, data []byte) string {
+	if len(e.set.Members) > 0 && (mask.Protects(e.set, canon.Value{}) || mask.ReplacesList(e.set, data)) {
 		return set
 	}
 	for i := range e.steps {

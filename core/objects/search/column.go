@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/binary"
 	"iter"
-	"slices"
 	"unique"
 )
 
@@ -41,8 +40,7 @@ type column struct {
 	// spare reports that the column was loaded before any query needed it.
 	spare bool
 	// top is columnKey.top.
-	top    name
-	shapes shapes
+	top name
 }
 
 func constantColumn(v Value) *column {
@@ -81,7 +79,7 @@ func (c *column) distinct() iter.Seq[Value] {
 
 func (c *column) bytes() int {
 	const overhead = 128
-	return overhead + cap(c.cells)*4 + cap(c.values) + cap(c.shapes)*8
+	return overhead + cap(c.cells)*4 + cap(c.values)
 }
 
 // columnBuilder collects the values of consecutive rows.
@@ -89,7 +87,6 @@ type columnBuilder struct {
 	values dictionary
 	// numbers has the number of each row's value in the dictionary.
 	numbers []uint32
-	shapes  shapes
 	spare   bool
 	top     name
 }
@@ -114,8 +111,6 @@ func (b *columnBuilder) add(v Value) {
 
 func (b *columnBuilder) build() *column {
 	c := &column{values: make([]byte, 0, len(b.values.texts)+2*b.values.len()), spare: b.spare, top: b.top}
-	slices.Sort(b.shapes)
-	c.shapes = slices.Clone(slices.Compact(b.shapes))
 	positions, gaps := make([]uint32, b.values.len()), false
 	for number := range positions {
 		v := Value(b.values.text(number))

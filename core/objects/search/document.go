@@ -57,8 +57,8 @@ func (d *Document) data() canon.Value {
 	return parsed
 }
 
-// appendValue appends the value at a path, and adds the shapes in which it occurs.
-func (d *Document) appendValue(b Value, p Path, found *shapes) Value {
+// appendValue appends the value at a path.
+func (d *Document) appendValue(b Value, p Path) Value {
 	if p[0] != verbatim && !p.InData() {
 		return append(b, d.Property(p[0])...)
 	}
@@ -73,11 +73,11 @@ func (d *Document) appendValue(b Value, p Path, found *shapes) Value {
 		text, _ := canon.Unquote(m.text)
 		return append(append(b, tagText), text...)
 	}
-	return d.appendMember(b, m, p[2:], found)
+	return d.appendMember(b, m, p[2:])
 }
 
 // appendMember is appendValue for the names below a member.
-func (d *Document) appendMember(b Value, m *member, names []string, found *shapes) Value {
+func (d *Document) appendMember(b Value, m *member, names []string) Value {
 	first := m.text[0]
 	switch {
 	case first == '[', first == '{' && len(names) > 0:
@@ -86,13 +86,13 @@ func (d *Document) appendMember(b Value, m *member, names []string, found *shape
 			m.parsed = &parsed
 			d.Work += workPerByte * len(m.text)
 		}
-		v, work := lookup(*m.parsed, names, found)
+		v, work := lookup(*m.parsed, names)
 		d.Work += work
 		return append(b, v...)
 	case first == 'n', len(names) > 0:
 		return b
 	}
-	found.add(0)
+
 	switch first {
 	case '{':
 		return append(b, tagMap)
@@ -106,6 +106,7 @@ func (d *Document) appendMember(b Value, m *member, names []string, found *shape
 		d.Work += workPerByte * len(text)
 		return append(b, Text(text)...)
 	}
+
 	return appendNumber(append(b, tagNumber), string(m.text))
 }
 

@@ -164,7 +164,7 @@ func (f *filler) need(k columnKey) bool {
 	if old.gaps == 0 || slices.ContainsFunc(f.needed, func(c *newColumn) bool { return c.key.name == k.name }) {
 		return false
 	}
-	c := &newColumn{columnBuilder: columnBuilder{top: k.top, shapes: slices.Clone(old.shapes)}, key: k, old: old}
+	c := &newColumn{columnBuilder: columnBuilder{top: k.top}, key: k, old: old}
 	f.needed = append(f.needed, c)
 	if k.name == k.top {
 		f.byName[k.path[1]] = c
@@ -243,7 +243,7 @@ func (f *filler) cell(c *newColumn, d *Document) Value {
 	case d.Data == nil && c.key.path.InData():
 		return unknownCell
 	}
-	f.value = d.appendValue(f.value[:0], c.key.path, &c.shapes)
+	f.value = d.appendValue(f.value[:0], c.key.path)
 	return f.value
 }
 
@@ -276,7 +276,7 @@ func (f *filler) addMember(d *Document, m *member) {
 	switch {
 	case c == nil, c.len() > f.rows: // the spare columns are full, or it is a needed column
 	case short:
-		f.value = d.appendMember(f.value[:0], m, nil, &c.shapes)
+		f.value = d.appendMember(f.value[:0], m, nil)
 		c.add(f.value)
 	default:
 		c.add(gapCell)

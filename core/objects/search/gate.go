@@ -126,20 +126,28 @@ func (r *Run) viewWith(mask *redaction.Mask) *view {
 			return &at.views[i]
 		}
 	}
+
 	if at.views == nil {
 		at.views = make([]view, 0, maxViews)
 	}
+
 	if len(at.views) == maxViews {
 		return nil
 	}
+
 	at.views = at.views[:len(at.views)+1]
 	v := &at.views[len(at.views)-1]
 	v.mask, v.columns = mask, append(v.columns[:0], at.columns...)
+	r.NoteMask(mask)
 	for i := 0; mask != nil && i < len(v.columns); i++ {
-		v.columns[i] = v.columns[i].masked(r.paths[i], mask)
+		if r.paths[i].isHiddenBy(mask) {
+			v.columns[i] = nullColumn
+		}
 	}
+
 	if r.searches {
 		r.search(&v.hits, at.block, mask)
 	}
+
 	return v
 }

@@ -109,9 +109,6 @@ func joinColumn(from []part, origins []origin, k *columnKey) *column {
 	for i := range from {
 		columns[i] = from[i].column(k)
 		builder.spare = builder.spare || columns[i].spare
-		for _, s := range columns[i].shapes {
-			builder.shapes.add(s)
-		}
 	}
 	for _, o := range origins {
 		builder.add(columns[o.part].at(o.row))

@@ -197,6 +197,7 @@ func (p *parser) value() Value {
 	case '"':
 		return p.jsonString()
 	}
+
 	word := p.run(func(r rune) bool { return datapath.InName(r) || strings.ContainsRune("+-.", r) })
 	v, f := canon.Parse([]byte(strings.ToLower(word)))
 	switch {
@@ -208,6 +209,7 @@ func (p *parser) value() Value {
 	default:
 		p.fail(start, "expected a number, true, false, null or a text; put a text in straight quotes, such as 'open'")
 	}
+
 	return ValueOf(v)
 }
 

@@ -87,24 +87,21 @@ func (p Path) InData() bool { return p[0] == Data }
 
 // Lookup returns the value at a path that leads into data. If the path meets a list, the value is the list of the values in its elements.
 func (p Path) Lookup(data canon.Value) Value {
-	v, _ := lookup(data, p[1:], nil)
+	v, _ := lookup(data, p[1:])
 	return v
 }
 
-// lookup returns the value at some names below a top-level member, and adds the shapes in which it occurs.
-func lookup(member canon.Value, names []string, found *shapes) (v Value, work int) {
-	list := elementList{names: names, found: found}
+// lookup returns the value at some names below a top-level member.
+func lookup(member canon.Value, names []string) (v Value, work int) {
+	list := elementList{names: names}
 	at := 0
 	for ; at < len(names) && member.Kind != canon.Array; at++ {
 		member, _ = member.Get(names[at])
 	}
 	if member.Kind != canon.Array {
-		if member.Kind != canon.Null {
-			found.add(0)
-		}
 		return ValueOf(member), len(member.Text) * workPerByte
 	}
-	list.add(&member, at, 0)
+	list.add(&member, at)
 	if list.hasNull {
 		list.values = append(list.values, nil)
 	}
@@ -114,27 +111,25 @@ func lookup(member canon.Value, names []string, found *shapes) (v Value, work in
 // elementList collects the values at some names in the elements of a list.
 type elementList struct {
 	names   []string
-	found   *shapes
 	values  []Value
 	hasNull bool
 	work    int
 }
 
-// add adds the values in v, to which the names before at have led in a shape.
-func (l *elementList) add(v *canon.Value, at int, s shape) {
+// add adds the values in v, to which the names before at have led.
+func (l *elementList) add(v *canon.Value, at int) {
 	l.work += workPerElement
 	switch {
 	case len(v.Elems) > 0:
 		for i := range v.Elems {
-			l.add(&v.Elems[i], at, s.inList(at))
+			l.add(&v.Elems[i], at)
 		}
 	case v.Kind == canon.Null, v.Kind == canon.Array, at < len(l.names) && len(v.Members) == 0:
 		l.hasNull = true
 	case at == len(l.names):
 		l.values, l.work = append(l.values, ValueOf(*v)), l.work+workPerValue
-		l.found.add(s)
 	default:
 		member, _ := v.Get(l.names[at])
-		l.add(&member, at+1, s)
+		l.add(&member, at+1)
 	}
 }

@@ -23,6 +23,8 @@ type Query struct {
 	warning  string
 	// selected are the indexes of the paths whose values Options.Collect gets.
 	selected []int
+	// hidden are the selected paths that NoteMask has found.
+	hidden []int
 	// subqueries belong to the filter, until Resolve has put their values into it.
 	subqueries []*Subquery
 }

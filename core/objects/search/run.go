@@ -193,33 +193,40 @@ func (r *Run) read(id ID) bool {
 	if r.exhausted {
 		return false
 	}
+
 	if !r.wasRead.Add(id) {
 		return true
 	}
+
 	r.spend(workPerObject)
 	d := r.Read(id)
 	if d == nil {
 		return true
 	}
+
 	if r.isOverLimit() {
 		r.exhausted = true
 		return false
 	}
+
 	r.excess -= excessPerRead
 	r.row.values = make([]Value, len(r.paths))
 	for i, p := range r.paths {
-		r.row.values[i] = d.appendValue(nil, p, nil)
+		r.row.values[i] = d.appendValue(nil, p)
 		r.spend(d.Work)
 		d.Work = 0
 	}
+
 	rank, ok := 0, r.evaluateFilter() == yes
 	if ok && r.searches {
 		rank, ok = r.rank(&r.words, d.data())
 	}
+
 	if ok {
 		r.key, _ = r.appendKey(r.key[:0], &r.row, rank, id)
 		r.match(id)
 	}
+
 	r.spend(d.Work + r.words.work)
 	r.words.work = 0
 	return true

@@ -12,7 +12,7 @@ func ParseCondition(filter, place string) (*Query, *fault.Fault) {
 func (q *Query) Matches(d *Document, yield func()) bool {
 	row := cells{values: make([]Value, len(q.paths))}
 	for i, p := range q.paths {
-		row.values[i] = d.appendValue(nil, p, nil)
+		row.values[i] = d.appendValue(nil, p)
 		if d.Work > workPerYield {
 			d.Work = 0
 			yield()

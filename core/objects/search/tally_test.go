@@ -38,7 +38,7 @@ func collect(tally *Tally, docs ...string) Result {
 			d := Document{Data: []byte(data)}
 			var values []Value
 			for _, path := range tally.query.selected {
-				values = append(values, d.appendValue(nil, tally.query.paths[path], nil))
+				values = append(values, d.appendValue(nil, tally.query.paths[path]))
 			}
 			o.Collect(idOf(i), values)
 		}

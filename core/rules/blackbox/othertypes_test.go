@@ -41,6 +41,8 @@ func TestGoverningAcrossLevels(t *testing.T) {
 	governing(1)
 	bound()
 	governing(2)
-	stage.Must(s, "root", rules.Unbind.Call, rules.UnbindInput(old))
+
+	unbind := rules.UnbindInput{ID: old.ID, TargetType: old.TargetType, TargetID: old.TargetID}
+	stage.Must(s, "root", rules.Unbind.Call, unbind)
 	governing(1)
 }

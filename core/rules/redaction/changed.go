@@ -3,59 +3,63 @@ package redaction
 import (
 	"bytes"
 	"slices"
-	"strings"
 
 	"github.com/weir-store/weir/core/canon"
-	"github.com/weir-store/weir/core/slicesx"
+	"github.com/weir-store/weir/core/datapath"
 )
 
 // Deny rules protect paths with the syntax of redaction rules. A protected path also steps into the lists that it does not name, as the
 // path of a query does. Otherwise a value could be wrapped in a list, and filters would still find it.
 
-// Names returns the names of the members in a path.
-func Names(path string) []string { return strings.Split(strings.ReplaceAll(path, each, ""), ".") }
-
-// Overlap reports whether two paths are equal, or one leads into the other.
+// Overlap reports whether a reading of one path is equal to a reading of another, or leads into it.
 func Overlap(a, b string) bool {
-	first, second := Names(a), Names(b)
-	n := min(len(first), len(second))
-	return slices.Equal(first[:n], second[:n])
+	return slices.ContainsFunc(datapath.Readings(a), func(path datapath.Path) bool {
+		return slices.ContainsFunc(datapath.Readings(b), path.Overlaps)
+	})
 }
 
-// Pointer returns the JSON Pointer of a path, up to its first list.
-func Pointer(path string) string {
-	path, _, _ = strings.Cut(path, each)
-	return "/" + strings.Join(slicesx.Map(strings.Split(path, "."), canon.Pointer), "/")
+// Pointer returns the JSON Pointer of a path, up to the first list that it names.
+func Pointer(path datapath.Path) (pointer string) {
+	for _, step := range path {
+		pointer += "/" + canon.Pointer(step.Name)
+		if step.Lists > 0 {
+			break
+		}
+	}
+
+	return pointer
 }
 
 // Named reports whether a merge patch sets or removes a path, a part of it, or a value around it.
-func Named(path string, patch canon.Value) bool {
-	for part := range strings.SplitSeq(path, ".") {
+func Named(path datapath.Path, patch canon.Value) bool {
+	for _, step := range path {
 		if patch.Kind != canon.Object {
 			return true
 		}
-		name, lists := cutLists(part)
-		member, found := patch.Get(name)
-		if !found || lists > 0 {
+
+		member, found := patch.Get(step.Name)
+		if !found || step.Lists > 0 {
 			return found
 		}
+
 		patch = member
 	}
+
 	return true
 }
 
 // Changed reports for each path whether two documents differ in it. The elements of lists are compared by their position, and numbers by
 // their value. Null differs from a missing member. The result is part of the feature level.
-func Changed(paths []string, before, after canon.Value) []bool {
+func Changed(paths []datapath.Path, before, after canon.Value) []bool {
 	root, ends := &comparison{}, make([]*comparison, len(paths))
 	for i, path := range paths {
-		ends[i] = root.add(Names(path))
+		ends[i] = root.add(path.Names())
 	}
 	root.descend(&before, &after)
 	changed := make([]bool, len(paths))
 	for i, end := range ends {
 		changed[i] = end.differs
-		if strings.HasSuffix(paths[i], each) {
+		if path := paths[i]; path[len(path)-1].Lists > 0 {
 			changed[i] = end.elementsDiffer
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/datapath"
 )
 
 func document(t *testing.T, text string) canon.Value {
@@ -41,7 +42,10 @@ func TestChanged(t *testing.T) {
 		{"a[*].b", `{"a":[{"b":1}]}`, `{"a":[{"b":1,"c":1},{}]}`, false},
 		{"a[*].b", `{"a":[{"b":1},{}]}`, `{"a":[{},{"b":1}]}`, true},
 	} {
-		before, after, paths := document(t, c.before), document(t, c.after), []string{"other", c.path}
+		before := document(t, c.before)
+		after := document(t, c.after)
+		paths := []datapath.Path{datapath.Of("other"), datapath.Readings(c.path)[0]}
+
 		for _, got := range [][]bool{Changed(paths, before, after), Changed(paths, after, before)} {
 			if got[0] || got[1] != c.want {
 				t.Errorf("%s between %s and %s: %v", c.path, c.before, c.after, got)
@@ -62,7 +66,7 @@ func TestNamed(t *testing.T) {
 		{"a[*].b", `{"a":{}}`, true},
 		{"a[*].b", `{"b":1}`, false},
 	} {
-		if got := Named(c.path, document(t, c.patch)); got != c.want {
+		if got := Named(datapath.Readings(c.path)[0], document(t, c.patch)); got != c.want {
 			t.Errorf("%s in %s: %t", c.path, c.patch, got)
 		}
 	}

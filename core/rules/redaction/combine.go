@@ -61,22 +61,25 @@ func Select(all ...[]Rule) (kept Ways) {
 }
 
 // Combine returns the mask that hides the paths that all ways hide.
-func (w Ways) Combine() *Mask {
+func (w Ways) Combine() *Mask { return w.combine(withReadings) }
+
+// CombineLiterally is Combine for commands below feature level 13.
+func (w Ways) CombineLiterally() *Mask { return w.combine(func(rules []Rule) []Rule { return rules }) }
+
+func (w Ways) combine(read func([]Rule) []Rule) *Mask {
 	var fields []Field
 	for i, rules := range w.rules {
 		if i == 0 {
-			fields = strictest(rules)
+			fields = strictest(read(rules))
 		} else if !same(rules, w.rules[i-1]) {
-			fields = common(fields, strictest(rules))
+			fields = common(fields, strictest(read(rules)))
 		}
 		if len(fields) == 0 {
 			break
 		}
 	}
 	if w.Partial { // the other ways might disagree on the texts
-		for i := range fields {
-			fields[i].Replacement, fields[i].MaskChar = defaultReplacement, defaultMaskChar
-		}
+		fields = WithDefaultTexts(fields)
 	}
 	return newMask(fields)
 }
@@ -114,13 +117,21 @@ func strictest(rules []Rule) (fields []Field) {
 		}
 	}
 	slices.SortFunc(all, func(a, b candidate) int {
-		return cmp.Or(strings.Compare(a.Path, b.Path), cmp.Compare(b.Strategy, a.Strategy), cmp.Compare(a.rule.ID, b.rule.ID))
+		return cmp.Or(
+			strings.Compare(a.Path, b.Path), cmp.Compare(b.Strategy, a.Strategy), cmp.Compare(a.rule.ID, b.rule.ID),
+			cmp.Compare(a.Visible, b.Visible), strings.Compare(a.written, b.written), // two spellings in one rule
+		)
 	})
 	var winner candidate
 	for i, c := range all {
 		if i == 0 || c.Path != winner.Path {
 			winner, fields = c, append(fields, *c.Field)
-		} else if last := &fields[len(fields)-1]; c.rule.Home != winner.rule.Home && c.Visible != last.Visible {
+			continue
+		}
+
+		last := &fields[len(fields)-1]
+		last.written = plainer(last.written, c.written)
+		if c.rule.Home != winner.rule.Home && c.Visible != last.Visible {
 			// Otherwise a tenant could edit an old rule, or add one, to undo the mask of the cluster.
 			last.Visible, last.short = min(last.Visible, c.Visible), max(last.short, last.Visible, c.Visible)
 		}
@@ -132,16 +143,16 @@ func strictest(rules []Rule) (fields []Field) {
 func common(a, b []Field) (both []Field) {
 	for _, f := range a {
 		switch other, ok := find(b, f.Path); {
-		case hasParent(b, f.Path): // so other has no effect on its own way
+		case hasParent(b, f): // so other has no effect on its own way
 			both = append(both, f)
-		case ok && hasParent(a, f.Path):
+		case ok && hasParent(a, f):
 			both = append(both, other)
 		case ok:
 			both = append(both, weaker(f, other))
 		}
 	}
 	for _, f := range b {
-		if _, ok := find(a, f.Path); !ok && hasParent(a, f.Path) {
+		if _, ok := find(a, f.Path); !ok && hasParent(a, f) {
 			both = append(both, f)
 		}
 	}
@@ -161,24 +172,32 @@ func weaker(a, b Field) Field {
 	if a.MaskChar != b.MaskChar {
 		a.MaskChar = defaultMaskChar
 	}
+	a.written = plainer(a.written, b.written)
 	return a
 }
 
+func comparePath(f Field, path string) int { return strings.Compare(f.Path, path) }
+
 func find(fields []Field, path string) (Field, bool) {
-	at, ok := slices.BinarySearchFunc(fields, path, func(f Field, path string) int { return strings.Compare(f.Path, path) })
+	at, ok := slices.BinarySearchFunc(fields, path, comparePath)
 	if !ok {
 		return Field{}, false
 	}
 	return fields[at], true
 }
 
-// hasParent reports whether one of the fields contains a path.
-func hasParent(fields []Field, path string) bool {
-	for i, c := range path {
+// hasParent reports whether one of the fields contains another.
+func hasParent(fields []Field, f Field) bool {
+	for i, c := range f.Path {
 		if c != '.' && c != '[' {
 			continue
 		}
-		if _, ok := find(fields, path[:i]); ok {
+
+		if _, ok := find(fields, f.Path[:i]); ok {
+			return true
+		}
+
+		if c == '.' && f.written != "" && hasItemsOf(fields, f.Path[:i]) {
 			return true
 		}
 	}

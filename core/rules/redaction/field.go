@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/datapath"
 )
 
 // Strategy is how a value is hidden. A higher one hides more. The numbers are stored.
@@ -31,6 +32,8 @@ type Field struct {
 	Visible     int      `cbor:"5,keyasint,omitempty"`
 	// short is the length up to which a text is masked completely, if combined rules make that more than Visible.
 	short int
+	// written is the path in the rule, if Path is the normal form of one of its readings. It is empty for a literal field.
+	written string
 }
 
 // The limits of one rule, and its defaults.
@@ -44,9 +47,6 @@ const (
 	defaultMaskChar    = "*"
 )
 
-// each is the step into the elements of a list.
-const each = "[*]"
-
 // Mistake is a part of the member redactions that is invalid.
 type Mistake struct {
 	// Pointer is relative to the member.
@@ -54,14 +54,18 @@ type Mistake struct {
 }
 
 // Parse returns the fields in the member redactions of a rule's conditions.
-func Parse(v canon.Value) ([]Field, *Mistake) {
+func Parse(v canon.Value) ([]Field, *Mistake) { return ParseWith(v, CheckPath) }
+
+// ParseWith is Parse with another check of the paths.
+func ParseWith(v canon.Value, check func(path string) string) ([]Field, *Mistake) {
 	if v.Kind != canon.Object || len(v.Members) > maxPaths {
 		return nil, &Mistake{"", `must be an object with at most 64 paths, such as {"ssn":{"strategy":"omit"}}`}
 	}
+
 	var fields []Field
 	for _, m := range v.Members {
 		at := "/" + canon.Pointer(m.Name)
-		if why := CheckPath(m.Name); why != "" {
+		if why := check(m.Name); why != "" {
 			return nil, &Mistake{at, why}
 		}
 		if m.Value.Kind != canon.Object {
@@ -75,30 +79,50 @@ func Parse(v canon.Value) ([]Field, *Mistake) {
 		}
 		fields = append(fields, f)
 	}
+
 	return fields, nil
 }
 
 // CheckPath returns the reason why a path is invalid, or "". It rejects the syntax of other tools, which would silently hide nothing.
 func CheckPath(path string) string {
-	names := strings.Split(path, ".")
-	if len(names) > maxNames || len(path) > maxPathBytes {
-		return "is too long; a path has at most 16 names and 1,024 bytes"
+	why := CheckLiteralPath(path)
+	if why == "" || len(path) > maxPathBytes {
+		return why
 	}
-	for i, name := range names {
-		name, _ = cutLists(name)
-		if name == "" || name == "*" || name == "$" && i == 0 || name != strings.TrimSpace(name) || strings.ContainsAny(name, "[]") {
-			return "is not a path; join names by dots, and write [*] after the name of a list, as in contacts[*].email"
-		}
+
+	// Backquotes allow any name, and data does not count towards the limit.
+	inData, prefixed := strings.CutPrefix(path, datapath.Data+".")
+	if prefixed && CheckLiteralPath(inData) == "" {
+		return ""
 	}
-	return ""
+
+	if steps, ok := datapath.Portable.Parse(inData); ok && len(steps) <= maxNames {
+		return ""
+	}
+
+	if why == tooLong {
+		return why
+	}
+
+	return "is not a path; write it as in a filter, such as data.contacts.email, " +
+		"and put a name with other characters than letters, digits and _ in backquotes"
 }
 
-// cutLists separates a name from the steps into lists that follow it.
-func cutLists(part string) (name string, lists int) {
-	for ; strings.HasSuffix(part, each); lists++ {
-		part = part[:len(part)-len(each)]
+const tooLong = "is too long; a path has at most 16 names and 1,024 bytes"
+
+// CheckLiteralPath is CheckPath below feature level 13.
+func CheckLiteralPath(path string) string {
+	if strings.Count(path, ".") >= maxNames || len(path) > maxPathBytes {
+		return tooLong
 	}
-	return part, lists
+
+	steps, ok := datapath.Literal.Parse(path)
+	isForeign := func(s datapath.Step) bool { return s.Name == "*" || s.Name != strings.TrimSpace(s.Name) }
+	if !ok || steps[0].Name == "$" || slices.ContainsFunc(steps, isForeign) {
+		return "is not a path; join names by dots, and write [*] after the name of a list, as in contacts[*].email"
+	}
+
+	return ""
 }
 
 // set sets an option. It returns the reason why it is invalid, or "".

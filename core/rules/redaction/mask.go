@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/datapath"
 	"github.com/weir-store/weir/core/slicesx"
 )
 
@@ -14,57 +15,96 @@ import (
 type Mask struct {
 	fields []Field
 	root   node
+	// paths is the result of Paths.
+	paths []string
 }
 
 // node is a position in the tree of the paths. Below a field, nothing counts.
 type node struct {
 	field   *Field
 	members map[string]*node
+	// each is the position of the items of a list that a literal path names. With stepsIn, they have this position.
 	each    *node
+	stepsIn bool
+	// inner, unless nil, hides the items if the value at a field is a list.
+	inner *node
+}
+
+// items returns the position of the items of a list at n, which has no field.
+func (n *node) items() *node {
+	if n.stepsIn {
+		return n
+	}
+
+	return n.each
 }
 
 func newMask(fields []Field) *Mask {
 	if len(fields) == 0 {
 		return nil
 	}
+
 	m := &Mask{fields: fields}
 	for i := range fields {
-		n := &m.root
-		for part := range strings.SplitSeq(fields[i].Path, ".") {
-			n = n.add(cutLists(part))
+		f := &fields[i]
+		m.paths = append(m.paths, f.listedAs(fields))
+		if f.written != "" {
+			m.root.addReading(f)
+			continue
 		}
-		n.field = &fields[i]
+
+		n := &m.root
+		path, _ := datapath.Literal.Parse(f.Path)
+		for _, step := range path {
+			n = n.add(step)
+		}
+
+		n.field = f
 	}
+
+	m.paths = slicesx.SortUnique(m.paths)
 	return m
 }
 
 // Everything returns a mask that hides all members. It stands in for one that is too costly to compute.
 func Everything() *Mask {
 	fields := []Field{{Path: "*", Strategy: omit}}
-	return &Mask{fields: fields, root: node{field: &fields[0]}}
+	return &Mask{fields: fields, root: node{field: &fields[0]}, paths: []string{"*"}}
 }
 
 // add returns the node for a member and for steps into lists after it, and creates it if necessary.
-func (n *node) add(name string, lists int) *node {
+func (n *node) add(step datapath.Step) *node {
 	if n.members == nil {
 		n.members = map[string]*node{}
 	}
-	if n.members[name] == nil {
-		n.members[name] = &node{}
+
+	if n.members[step.Name] == nil {
+		n.members[step.Name] = &node{}
 	}
-	for n = n.members[name]; lists > 0; n, lists = n.each, lists-1 {
+
+	n = n.members[step.Name]
+	for range step.Lists {
 		if n.each == nil {
 			n.each = &node{}
 		}
+
+		n = n.each
 	}
+
 	return n
 }
 
 // CacheSize returns the approximate size for the row cache.
 func (m *Mask) CacheSize() (size int) {
-	for _, path := range m.Paths() {
-		size += 150 * (2 + strings.Count(path, ".") + strings.Count(path, each))
+	if m == nil {
+		return 0
 	}
+
+	for i := range m.fields {
+		path := m.fields[i].Path
+		size += 150 * (2 + strings.Count(path, ".") + strings.Count(path, datapath.Each))
+	}
+
 	return size
 }
 
@@ -79,12 +119,12 @@ func (m *Mask) UseWork() (units int) {
 	return units
 }
 
-// Paths returns the hidden paths in order.
+// Paths returns the hidden paths in order, as their rules spell them.
 func (m *Mask) Paths() []string {
 	if m == nil {
 		return nil
 	}
-	return slicesx.Map(m.fields, func(f Field) string { return f.Path })
+	return slices.Clone(m.paths)
 }
 
 // Equal reports whether two masks hide the same paths in the same way.
@@ -97,7 +137,13 @@ func (m *Mask) Under(name string) *Mask {
 	if m == nil {
 		return nil
 	}
-	return newMask(slices.DeleteFunc(slices.Clone(m.fields), func(f Field) bool { return f.Path != name && !strings.HasPrefix(f.Path, name+".") }))
+
+	return newMask(slices.DeleteFunc(slices.Clone(m.fields), func(f Field) bool {
+		rest, below := strings.CutPrefix(f.Path, name)
+		items := f.written != "" && strings.HasPrefix(rest, datapath.Each)
+
+		return !below || (rest != "" && rest[0] != '.' && !items)
+	}))
 }
 
 // Protects reports whether a merge patch would write a hidden path or replace a value around one. Members that repeat what the reader
@@ -107,7 +153,7 @@ func (m *Mask) Protects(patch, seen canon.Value) bool {
 }
 
 func (n *node) protects(patch, seen canon.Value) bool {
-	if n.field != nil || n.each != nil || patch.Kind != canon.Object {
+	if n.field != nil || n.each != nil || patch.Kind != canon.Object || (n.stepsIn && seen.Kind == canon.Array) {
 		return true
 	}
 	return slices.ContainsFunc(patch.Members, func(m canon.Member) bool {
@@ -133,13 +179,17 @@ func (n *node) hides(steps []string) bool {
 	if n == nil || n.field != nil || len(steps) == 0 {
 		return n != nil && n.field != nil
 	}
-	return n.members[canon.PointerName(steps[0])].hides(steps[1:]) || strings.Trim(steps[0], "0123456789") == "" && n.each.hides(steps[1:])
+
+	isIndex := strings.Trim(steps[0], "0123456789") == ""
+
+	return n.members[canon.PointerName(steps[0])].hides(steps[1:]) || (isIndex && n.items().hides(steps[1:]))
 }
 
 // storedField is a Field of an encoded mask.
 type storedField struct {
 	Field
-	Short int
+	Short   int
+	Written string `json:",omitempty"`
 }
 
 // Encode returns a text without spaces and quotes that identifies the mask; it is empty for nil.
@@ -149,7 +199,7 @@ func (m *Mask) Encode() string {
 	}
 	var stored []storedField
 	if m.root.field == nil {
-		stored = slicesx.Map(m.fields, func(f Field) storedField { return storedField{f, f.short} })
+		stored = slicesx.Map(m.fields, func(f Field) storedField { return storedField{f, f.short, f.written} })
 	}
 	b, _ := json.Marshal(stored) // strings and numbers always encode
 	return base64.RawURLEncoding.EncodeToString(b)
@@ -161,5 +211,11 @@ func Decode(text string) *Mask {
 	if b, err := base64.RawURLEncoding.DecodeString(text); err != nil || json.Unmarshal(b, &stored) != nil || len(stored) == 0 {
 		return Everything()
 	}
-	return newMask(slicesx.Map(stored, func(f storedField) Field { f.short = f.Short; return f.Field }))
+
+	return newMask(slicesx.Map(stored, func(f storedField) Field {
+		f.short = f.Short
+		f.written = f.Written
+
+		return f.Field
+	}))
 }

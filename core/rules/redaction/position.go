@@ -27,10 +27,11 @@ func (p Position) Element() Position {
 	if p.node == nil || p.Hidden() {
 		return p
 	}
-	return Position{p.node.each}
+	return Position{p.node.items()}
 }
 
-// MayHide reports whether the mask hides the values at a path of a query, or their elements, if the lists on the way are as it names them.
+// MayHide reports whether the mask hides the values at a path of a query, or their elements. A literal field does so
+// only if the lists on the way are as it names them.
 func (m *Mask) MayHide(names []string) bool { return m != nil && m.root.mayHide(names) }
 
 func (n *node) mayHide(names []string) bool {

@@ -53,11 +53,11 @@ func TestApply(t *testing.T) {
 		{`{"a.b":{"replacement":""}}`, `{"a":{"b":{"c":1},"d":2}}`, `{"a":{"b":"","d":2}}`, `{"a":{"d":2}}`},
 		{`{"a":{},"a.b":{"strategy":"omit"}}`, `{"a":{"b":1}}`, `{"a":"[REDACTED]"}`, `{}`},
 		{`{"a[*].b":{"strategy":"omit"}}`, `{"a":[{"b":1,"c":2},3,{"b":4}]}`, `{"a":[{"c":2},3,{}]}`, `{"a":[{"c":2},3,{}]}`},
-		{`{"a[*][*]":{"replacement":"x"}}`, `{"a":[[1,2],3]}`, `{"a":[["x","x"],3]}`, `{"a":[[],3]}`},
+		{`{"a[*][*]":{"replacement":"x"}}`, `{"a":[[1,2],3]}`, `{"a":[["x","x"],"x"]}`, `{"a":[[]]}`},
 		{`{"a\"":{"strategy":"mask","visible_chars":2},"c":{"strategy":"omit"}}`, `{"a\"":"x\\\u0001\n","b":"}\",","c":[]}`, `{"a\"":"**\u0001\n","b":"}\","}`, `{"b":"}\","}`},
 		{`{"a":{}}`, `{ "b": 1, "\u0061": 2 }`, `{"a":"[REDACTED]","b":1}`, `{"b":1}`},
 		{`{"a":{}}`, `{"b":1,"a":2,"a":3}`, `{}`, `{}`},
-		{`{"a.b":{}}`, `{"a":[{"b":1}],"c":{"b":2}}`, `{"a":[{"b":1}],"c":{"b":2}}`, `{"a":[{"b":1}],"c":{"b":2}}`},
+		{`{"a.b":{}}`, `{"a":[{"b":1}],"c":{"b":2}}`, `{"a":[{"b":"[REDACTED]"}],"c":{"b":2}}`, `{"a":[{}],"c":{"b":2}}`},
 		{`{"a[*]":{"replacement":"` + strings.Repeat("x", 1000) + `"}}`, `{"a":[` + strings.Repeat("1,", 100_000) + `1],"b":1}`, `{"a":[],"b":1}`, `{"a":[],"b":1}`},
 		{`{"a":{"strategy":"mask","mask_char":"\u0001"}}`, `{"a":"` + strings.Repeat("x", 100_000) + `"}`, `{}`, `{}`},
 	} {
@@ -178,12 +178,16 @@ func TestPaths(t *testing.T) {
 			t.Errorf("the patch %s is protected: %t", patch, !want)
 		}
 	}
+
 	for path, want := range map[string]bool{"n": true, "n.x": true, "a": true, "a.b": true, "l.e": true, "a.c": false, "l.f": false, "o": false} {
 		if m.Affects(strings.Split(path, ".")) != want {
 			t.Errorf("the path %s is affected: %t", path, !want)
 		}
 	}
-	for pointer, want := range map[string]bool{"/n": true, "/n/0": true, "/l/12/e": true, "/x~1y": true, "": false, "/a": false, "/l/0": false, "/l/e": false} {
+
+	for pointer, want := range map[string]bool{
+		"/n": true, "/n/0": true, "/l/12/e": true, "/l/e": true, "/x~1y": true, "": false, "/a": false, "/l/0": false,
+	} {
 		if m.Hides(pointer) != want {
 			t.Errorf("the pointer %q is hidden: %t", pointer, !want)
 		}

@@ -1,6 +1,10 @@
 package redaction
 
-import "github.com/weir-store/weir/core/canon"
+import (
+	"cmp"
+
+	"github.com/weir-store/weir/core/canon"
+)
 
 // Apply returns content as the reader gets it. If replacements would make it larger than an object can be, it omits the members instead.
 func (m *Mask) Apply(content []byte) []byte {
@@ -54,17 +58,21 @@ type rewriter struct {
 // overflows reports whether the copy is too large to have replacements.
 func (w *rewriter) overflows() bool { return !w.omitAll && len(w.out) > canon.MaxContent }
 
+// hides reports whether a node hides the next value as a whole.
+func (w *rewriter) hides(n *node) bool { return n.field != nil && (n.inner == nil || !w.in.AtArray()) }
+
 // value copies the next value, and hides the paths of a node in it.
 func (w *rewriter) value(n *node) {
 	switch {
 	case n == nil:
 		w.out = append(w.out, w.in.Skip()...)
-	case n.field != nil:
+	case w.hides(n):
 		w.out = canon.AppendString(w.out, n.field.hide(w.in.Skip()))
 	case w.in.Enter('['):
+		items := cmp.Or(n.inner, n.items())
 		w.out = append(w.out, '[')
 		for start := len(w.out); !w.overflows() && w.in.More(); {
-			w.entry(start, nil, n.each)
+			w.entry(start, nil, items)
 		}
 		w.out = append(w.out, ']')
 	case w.in.Enter('{'):
@@ -81,7 +89,7 @@ func (w *rewriter) value(n *node) {
 
 // entry copies or omits an element, or a member with the text of its name. start is the position of the first entry in the copy.
 func (w *rewriter) entry(start int, name []byte, n *node) {
-	if n != nil && n.field != nil && (w.omitAll || n.field.Strategy == omit) {
+	if n != nil && w.hides(n) && (w.omitAll || n.field.Strategy == omit) {
 		w.in.Skip()
 		return
 	}

@@ -1,0 +1,103 @@
+package access
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/weir-store/weir/core/identity"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/rules"
+)
+
+// ruleStep is one of the checks that a call passes. A purge, for example, also counts as a deletion.
+type ruleStep struct {
+	action string
+	// on is the subject of the check, besides the caller.
+	on       rules.Subject
+	isEffect bool
+}
+
+// steps returns the checks of the call that the input describes. The first one has the level of the call.
+func (in *RequestInput) steps() []ruleStep {
+	action, _ := rules.AuditActions(in.Action)
+	namesObject := in.ObjectID != "" || in.ObjectType != ""
+
+	switch {
+	case in.Action == "list", in.Action == "export" && namesObject:
+		return []ruleStep{{action: "read", on: rules.Objects}, {action: "list"}}
+	case action == "create" && in.ObjectID != "": // of a file
+		return []ruleStep{{action: action, on: rules.OnObject | rules.OnNewObject}}
+	case action == "create" && len(in.ScopeIDs) > 0:
+		share := ruleStep{action: "projection", on: rules.OnOwnObject | rules.OnScope}
+		return []ruleStep{{action: action, on: rules.OnNewObject}, share}
+	case action == "create":
+		return []ruleStep{{action: action, on: rules.OnNewObject}}
+	case !namesObject:
+		return []ruleStep{{action: action, on: rules.AnySubject}}
+	}
+
+	a := rules.ActionOf(action)
+	all := []ruleStep{{action: action, on: cmp.Or(a.On, rules.AnySubject)}}
+	for _, implied := range a.Implies {
+		all = append(all, ruleStep{action: implied, on: rules.Objects})
+	}
+
+	for _, implied := range a.ImpliesEffects {
+		all = append(all, ruleStep{action: implied, on: rules.Objects, isEffect: true})
+	}
+
+	return all
+}
+
+// judgeSteps evaluates the rules for all checks of a call. r has no action yet.
+func (in *RequestInput) judgeSteps(v *op.View, p *identity.Principal, r op.Request) (all []rules.Judged) {
+	steps := in.steps()
+	for _, step := range steps {
+		r.Action = step.action
+		r.Effect = step.isEffect
+
+		q := ruleQuestion{connector: in.ConnectorID, scopes: in.ScopeIDs, paths: in.Paths, on: step.on}
+		q.inOrg = rules.ActionOf(steps[0].action).InOrg && step.on&rules.OnScope == 0
+		judged := evaluateRules(v, p, r, q)
+		if in.hasOtherWay(v, r, judged) {
+			rules.KeepOtherWays(judged)
+		}
+
+		all = mergeJudged(all, judged)
+	}
+
+	return all
+}
+
+// hasOtherWay reports whether the principal can perform an action on the object although a rule closes one of its ways.
+// It is false if the input names the scopes, since it then asks about these ways.
+func (in *RequestInput) hasOtherWay(v *op.View, r op.Request, judged []rules.Judged) bool {
+	if verdict, _ := rules.Verdict(judged); verdict != rules.Deny || in.ObjectID == "" || len(in.ScopeIDs) > 0 {
+		return false
+	}
+
+	r.Need = cmp.Or(rules.ActionOf(r.Action).Object, op.Admin)
+	if !v.Authorizer.Decide(v.View, r).Allowed {
+		return false
+	}
+
+	return in.Paths == nil || deniedPaths(v.View, r, *in.Paths) == ""
+}
+
+// mergeJudged adds the results of a further check. A rule matches if it does so in any check.
+func mergeJudged(all, further []rules.Judged) []rules.Judged {
+	for _, j := range further {
+		i := slices.IndexFunc(all, func(x rules.Judged) bool { return x.RuleID == j.RuleID })
+		if i < 0 {
+			all = append(all, j)
+		} else if j.Matched && !all[i].Matched {
+			all[i] = j
+		}
+	}
+
+	slices.SortStableFunc(all, func(a, b rules.Judged) int {
+		return cmp.Or(cmp.Compare(b.Priority, a.Priority), cmp.Compare(a.RuleID, b.RuleID))
+	})
+
+	return all
+}

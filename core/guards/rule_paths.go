@@ -1,0 +1,218 @@
+package guards
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/datapath"
+	"github.com/weir-store/weir/core/feature"
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/registry/contract"
+	"github.com/weir-store/weir/core/rules"
+	"github.com/weir-store/weir/core/slicesx"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// rulePath is a path that a rule hides or protects, with its place in the input.
+type rulePath struct{ text, pointer string }
+
+// paths returns the paths that a rule hides or protects, except those for the metadata of files.
+func (r *examinedRule) paths() (all []rulePath) {
+	if r.ControlsAccess() {
+		for i, text := range r.values("paths") {
+			all = append(all, rulePath{text, r.pointer("paths", i)})
+		}
+	}
+
+	if r.Type == rules.TypeRedaction && r.Parsed {
+		hidden, _ := r.conditions.Get("redactions")
+		for _, m := range hidden.Members {
+			all = append(all, rulePath{m.Name, "/conditions/redactions/" + canon.Pointer(m.Name)})
+		}
+	}
+
+	inMetadata := func(path datapath.Path) bool { return path[0].Name == objects.MemberMetadata }
+
+	return slices.DeleteFunc(all, func(p rulePath) bool {
+		return slices.ContainsFunc(datapath.Readings(p.text), inMetadata)
+	})
+}
+
+// typesOf returns the types of the objects that a rule covers. The empty one stands for all.
+func (e *ruleExaminer) typesOf(r *examinedRule) []string {
+	all := r.values("object_type")
+	if len(all) > 0 {
+		return all
+	}
+
+	for _, t := range r.targets {
+		types := e.typesOfTarget(t)
+		if types == nil {
+			types = []string{""}
+		}
+
+		all = append(all, types...)
+	}
+
+	return slicesx.SortUnique(all)
+}
+
+// ofPaths returns a finding for each path of a rule that leads to no field.
+func (e *ruleExaminer) ofPaths(r *examinedRule) (all []finding) {
+	paths := r.paths()
+	if len(paths) == 0 {
+		return nil
+	}
+
+	types := e.typesOf(r)
+	org := e.orgOf(r)
+	for _, p := range paths {
+		found := e.ofPath(p, types, org)
+		if found == nil && r.Type == rules.TypeRedaction {
+			found = ofLiteralPath(e.v, p)
+		}
+
+		all = append(all, found...)
+	}
+
+	return all
+}
+
+// ofPath returns a finding unless one of some types can have a field at the path.
+func (e *ruleExaminer) ofPath(p rulePath, types []string, org urn.ID) (found []finding) {
+	readings := datapath.Readings(p.text)
+	for _, typ := range types {
+		if typ == objects.FileType {
+			found = []finding{{
+				Code: "path-undeclared", Pointer: p.pointer,
+				Detail: "rules cover only the metadata of a file", Fix: "write a path that begins with data.metadata",
+			}}
+			continue
+		}
+
+		f := e.fieldsOf(typeIn{typ, org})
+		if found = f.check(readings, p.pointer); found != nil {
+			continue
+		}
+
+		if slices.ContainsFunc(readings, f.has) {
+			return nil
+		}
+
+		break
+	}
+
+	if found != nil {
+		return found
+	}
+
+	return ofNotation(p, readings[len(readings)-1])
+}
+
+func (e *ruleExaminer) fieldsOf(t typeIn) *fields {
+	if e.fields[t] == nil {
+		e.fields[t] = fieldsOf(e.v, t.typ, t.org)
+	}
+
+	return e.fields[t]
+}
+
+// has reports whether a path leads to a known field.
+func (f *fields) has(path datapath.Path) bool { return len(f.follow(path.Names())) > len(path) }
+
+// ofNotation returns a finding for a path of an unknown field that looks like another notation.
+func ofNotation(p rulePath, path datapath.Path) []finding {
+	names := path.Names()
+	isIndex := func(name string) bool { return strings.Trim(name, "0123456789") == "" }
+
+	var problem string
+	switch {
+	case strings.Contains(p.text, "`"):
+		return nil
+	case strings.Contains(p.text, "/"):
+		problem = "is not a JSON Pointer, so / is a part of a name"
+	case strings.ContainsAny(p.text, ",;"):
+		problem = "is one path, and not a list of several"
+	case strings.ContainsAny(p.text, `*"'`) && strings.ContainsAny(strings.Join(names, ""), `*"'`):
+		problem = "has neither wildcards nor quotes, so these characters are a part of a name"
+	case strings.EqualFold(names[0], datapath.Data) && (len(names) == 1 || names[0] != datapath.Data):
+		problem = fmt.Sprintf("names a field %s inside of the data", names[0])
+	case len(names) > 1 && slices.ContainsFunc(names[1:], isIndex):
+		problem = "has a number as the name of a field, but a path steps into all items of a list by itself"
+	case !strings.Contains(p.text, ".") && slices.Contains([]string{"owner_id", "created_by"}, p.text):
+		problem = "names a field inside of the data, and not the property of the object"
+	default:
+		return nil
+	}
+
+	return []finding{{
+		Code: "path-notation", Pointer: p.pointer, Detail: fmt.Sprintf("the path %.200q %s", p.text, problem),
+		Fix: "write each path as in a filter, such as data.contacts.email, and put an unusual name in backquotes",
+	}}
+}
+
+// ofLiteralPath returns a finding for a path in the spelling of filters, if commands still read it literally.
+func ofLiteralPath(v *op.View, p rulePath) []finding {
+	if feature.PathReadings.Enabled(v.Now) || len(datapath.Readings(p.text)) < 2 {
+		return nil
+	}
+
+	return []finding{{
+		Code: "upgrade-pending", Pointer: p.pointer,
+		Detail: fmt.Sprintf("below feature level 13, the replies of changes and connectors still show %.200s", p.text),
+		Fix:    "run weir db migrate, or write the path without data and with [*] after each list",
+	}}
+}
+
+// examinedRules is the number of rules that contract.set looks at.
+const examinedRules = 10_000
+
+// rulesWithUndeclaredPaths returns a finding for each path of a rule that a new contract does not declare. f has its
+// fields.
+func rulesWithUndeclaredPaths(v *op.View, typ string, org urn.ID, f *fields) (all []finding) {
+	e := newRuleExaminer(v)
+	earlier := earlierFields(v, typ, org)
+
+	for _, stored := range rules.WithPaths(v, examinedRules) {
+		r := newExaminedRule(v, stored)
+		types := e.typesOf(r)
+		if of := e.orgOf(r); org != "" && of != "" && of != org {
+			continue
+		}
+
+		if !slices.Contains(types, typ) && !slices.Contains(types, "") {
+			continue
+		}
+
+		for _, p := range r.paths() {
+			readings := datapath.Readings(p.text)
+
+			// In a rule for several types, the path may be meant for another one.
+			isMeant := slices.Equal(types, []string{typ}) || slices.ContainsFunc(readings, earlier.has)
+			if isMeant && f.check(readings, "") != nil && len(all) < maxRuleFindings {
+				all = append(all, finding{
+					Code: "guard-path-undeclared", Pointer: "/schema",
+					Detail: fmt.Sprintf("the rule %q (%s) names %.200s, which the schema does not declare", r.Name, r.ID, p.text),
+					Fix:    "add the new path of the field to the rule with rule.update, or declare the field",
+				})
+			}
+		}
+	}
+
+	return all
+}
+
+// earlierFields returns the fields of the previous version of a contract.
+func earlierFields(v *op.View, typ string, org urn.ID) *fields {
+	var earlier []*contract.Contract
+	for _, c := range contract.Applying(v, typ, org) {
+		if previous, ok := contract.FindVersion(v, c.ID, c.Version-1); ok && c.OrgID == org {
+			earlier = append(earlier, previous)
+		}
+	}
+
+	return declaredFields(v, typ, earlier)
+}

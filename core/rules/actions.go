@@ -1,0 +1,152 @@
+package rules
+
+import (
+	"slices"
+
+	"github.com/weir-store/weir/core/op"
+)
+
+// Subject is a set of the things that a call can show to rules. Every call also shows its caller and its environment.
+type Subject uint8
+
+// The things that calls are about.
+const (
+	// OnObject is an object, with the scopes through which the caller has access to it.
+	OnObject Subject = 1 << iota
+	// OnOwnObject is an object without these scopes, since the caller has its right in another way, such as ownership.
+	OnOwnObject
+	// OnNewObject is the type of an object that is created, with its organization and its environment.
+	OnNewObject
+	// OnScope is a scope or an organization, and OnOrg only the latter.
+	OnScope
+	OnOrg
+	// OnSecret is the type secret, with the scope of the secret and of the call.
+	OnSecret
+)
+
+// Sets of subjects.
+const (
+	Objects    = OnObject | OnOwnObject | OnNewObject
+	AnySubject = Objects | OnScope | OnOrg | OnSecret
+)
+
+// Action describes how rules see the calls with an action.
+type Action struct {
+	Name string
+	// On are the subjects of the calls that users mean by the name, and Also the subjects of further calls.
+	On, Also Subject
+	// Gap describes the calls that users mean if a rule reaches only the further ones, and Instead is the action to deny
+	// then.
+	Gap, Instead string
+	// InOrg is set if the rules that are bound to an organization and name the action apply to all of its objects,
+	// unless they have effects: false.
+	InOrg bool
+	// Connectors is set if a connector performs the action, and Anonymous if its calls have no caller that rules could
+	// match.
+	Connectors, Anonymous bool
+	// Implies are further actions that a call on an object has, and ImpliesEffects those that count only as its effects.
+	Implies, ImpliesEffects []string
+	// Object and Scope are the levels that access.check requires; None if it does not accept the action there.
+	Object, Scope op.Level
+}
+
+// actions lists the pairs of action and subject that rules can deny. rule.evaluate, rule.explain, access.check, the
+// findings of rules and the manual derive from it, and tests compare it with real calls. A rule can deny any other
+// action only to a principal or in an environment.
+var actions = []Action{
+	{Name: "read", On: OnObject | OnScope, Connectors: true, Object: op.Read, Scope: op.Read},
+	{
+		Name: "list", Also: OnObject | OnScope, Object: op.Read, Scope: op.Read,
+		Gap: "denies lists of members and shares, but not lists of objects", Instead: "read",
+	},
+	{
+		Name: "export",
+		Gap:  "denies exports of the audit trail, of reports and of users, but not exports of objects", Instead: "read",
+	},
+	{
+		Name: "create", On: OnNewObject, Also: OnObject | OnScope, InOrg: true, Connectors: true,
+		Gap:     "denies only files, events, jobs and similar records, since an object exists before it is shared",
+		Instead: "projection",
+	},
+	{Name: "update", On: OnObject, Also: OnScope, Connectors: true, Object: op.Write, Scope: op.Admin},
+	{Name: "delete", On: OnObject, Also: OnScope, Object: op.Admin},
+	{Name: "restore", On: OnObject, Object: op.Admin},
+	{Name: "purge", On: OnOwnObject, InOrg: true, Implies: []string{"delete"}},
+	{Name: "rollback", On: OnObject | OnScope, Object: op.Admin, Scope: op.Own},
+	{
+		Name: "ownership_transfer", On: OnOwnObject | OnOrg, Also: OnScope, Object: op.Own,
+		Gap: "does not deny the transfer of objects, since their owners need no scope for it",
+	},
+	{
+		Name: "projection", On: OnOwnObject | OnScope, Also: OnObject, Object: op.Own, Scope: op.Write,
+		Gap: "denies only the tuples and links that members create, " +
+			"since a share checks the object and the scope separately",
+	},
+	{Name: "revoke", On: OnOwnObject | OnScope, Object: op.Own, Scope: op.Admin},
+	{Name: "file_link", On: OnObject, Object: op.Read},
+	{Name: "tuple_create", On: OnObject | OnScope, ImpliesEffects: []string{"projection"}},
+	{Name: "tuple_delete", On: OnObject | OnScope},
+	{Name: "share_create", On: OnObject | OnScope, ImpliesEffects: []string{"projection"}},
+	{Name: "share_revoke", On: OnObject | OnScope},
+	{Name: "access_check", On: OnObject | OnScope},
+	{Name: "rule_change", On: OnOwnObject | OnScope, Object: op.Own, Scope: op.Admin},
+	{Name: "promotion", On: OnOwnObject | OnScope, ImpliesEffects: []string{"create"}},
+	{Name: "stage_transition", On: OnObject | OnScope},
+	{Name: "deploy", On: OnObject | OnScope},
+	{Name: "membership_change", On: OnScope, Scope: op.Admin},
+	{Name: "scope_create", On: OnScope, Scope: op.Admin},
+	{Name: "scope_modify", On: OnScope, Scope: op.Admin},
+	{Name: "lifecycle_change", On: OnScope, Scope: op.Own},
+	{Name: "scope_dissolve", On: OnScope, Scope: op.Own},
+	{Name: "secret_read", On: OnSecret},
+	{Name: "secret_resolve", On: OnSecret},
+	{Name: "login", Anonymous: true},
+	{Name: "refresh", Anonymous: true},
+	{Name: "share_use", Anonymous: true},
+
+	// The general terms, which rules do not store.
+	{Name: "write", Object: op.Write, Scope: op.Write},
+	{Name: "share", Object: op.Own, Scope: op.Write},
+}
+
+// These actions have no other property than their subject.
+var (
+	scopeActions = []string{
+		"archive", "deploy_cancel", "deploy_start", "env_discard", "env_merge", "env_snapshot", "env_spawn",
+		"gate_check", "secret_create",
+	}
+	orgActions = []string{
+		"activate", "approve", "connector_accept", "connector_invite", "invitation_accept", "invitation_create",
+		"invitation_decline", "invitation_revoke", "plugin_retry", "reject", "repin", "resume",
+		"retry", "suspend", "uninstall",
+	}
+)
+
+// Actions returns all actions that have a property.
+func Actions() []Action {
+	all := slices.Clone(actions)
+	for _, name := range slices.Concat(scopeActions, orgActions) {
+		all = append(all, ActionOf(name))
+	}
+
+	return all
+}
+
+// ActionOf returns the properties of an action, or of a general term.
+func ActionOf(name string) Action {
+	if i := slices.IndexFunc(actions, func(a Action) bool { return a.Name == name }); i >= 0 {
+		return actions[i]
+	}
+
+	switch {
+	case slices.Contains(scopeActions, name):
+		return Action{Name: name, On: OnScope}
+	case slices.Contains(orgActions, name):
+		return Action{Name: name, On: OnOrg}
+	}
+
+	return Action{Name: name}
+}
+
+// IsGeneralTerm reports whether rules store other actions in the place of the name.
+func (a Action) IsGeneralTerm() bool { return !slices.Contains(ruleActions(a.Name), a.Name) }
