@@ -139,12 +139,17 @@ func runGuide(t *testing.T, name string, environment ...string) string {
 		t.Fatalf("write the expected output to %s.want", base)
 	}
 	out := runAndCheck(t, name, optionalFile(t, base+".sh"), environment...)
-	var texts []string
+	expect(t, out, wantedTexts(want)...)
+	return out
+}
+
+// wantedTexts returns the texts in a file PAGE.want.
+func wantedTexts(want string) (texts []string) {
 	for line := range strings.Lines(want) {
 		texts = append(texts, strings.NewReplacer("\n", "", `\n`, "\n", `\r`, "\r").Replace(line))
 	}
-	expect(t, out, texts...)
-	return out
+
+	return texts
 }
 
 // runAndCheck runs the blocks of a page that are marked sh in one shell, with free ports, and returns what they print. It first starts
@@ -152,20 +157,36 @@ func runGuide(t *testing.T, name string, environment ...string) string {
 // "await TEXT COMMAND...", which repeats a command until its output contains the text.
 func runAndCheck(t *testing.T, page, checks string, environment ...string) string {
 	t.Helper()
+	out := runEdited(t, page, checks, func(script string) string { return script }, environment...)
+	if found := printedFinding.FindAllString(out, -1); found != nil {
+		t.Errorf("the commands of %s have findings, want none:\n%s", page, strings.Join(found, "\n"))
+	}
+
+	return out
+}
+
+// runEdited is runAndCheck for a changed script, which may have findings.
+func runEdited(t *testing.T, page, checks string, edit func(script string) string, environment ...string) string {
+	t.Helper()
 	text, script := guide(t, page), "set -eo pipefail -m\n"
 	if strings.Contains(text, startLink) {
 		script += commands.FindStringSubmatch(guide(t, "start/node.md"))[1]
 	}
+
 	for _, block := range commands.FindAllStringSubmatch(text, -1) {
 		script += block[1]
 	}
+
+	script = edit(script)
 	for _, program := range tools.FindAllString(script+checks, -1) {
 		skip.Without(t, program)
 	}
+
 	used := map[string]bool{}
 	for _, port := range ports.FindAllString(script+checks, -1) {
 		used[port] = true
 	}
+
 	script += `await() { until "${@:2}" | grep -F -- "$1"; do sleep 0.2; done; }` + "\n" + checks
 	// A node shares the cores with all other tests, and can need more than the default 30 seconds to start.
 	script = waits.ReplaceAllString(script, "$0 --timeout 3m") // the last flag wins
@@ -185,6 +206,7 @@ func runAndCheck(t *testing.T, page, checks string, environment ...string) strin
 	if err != nil {
 		t.Fatalf("%v\n%s\nthe whole output:\n%s", err, lastLines(out, c.Dir), out)
 	}
+
 	return string(out)
 }
 

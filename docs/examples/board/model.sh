@@ -15,9 +15,8 @@ weir scope update "$board" --public anyone --public-share users > /dev/null
         "required": ["name"], "additionalProperties": false,
         "properties": {"name": {"type": "string", "pattern": "^[A-Za-z0-9]+( [A-Za-z0-9]+)*$", "maxLength": 40}}}'
     weir unique create profile name --paths data.name --per cluster --ignore-case
-    rule=$(weir rule create --name "One name for each user" --rule-type quota --effect deny \
-        --conditions '{"object_type": "profile", "quota": {"max_count": 1}}')
-    weir rule bind "$rule" --target-type object_type --target-id profile
+    weir rule create --name "One name for each user" --rule-type quota --effect deny --strict \
+        --conditions '{"object_type": "profile", "quota": {"max_count": 1}}' --target-type object_type --target-id profile
 
     weir contract set idea --references "[$author]" --schema '{
         "required": ["title", "text", "author"], "additionalProperties": false,
@@ -39,28 +38,23 @@ weir scope update "$board" --public anyone --public-share users > /dev/null
 
     weir cluster configure --require-contracts
 
-    rule=$(weir rule create --name "Only the staff set a status" --rule-type access --effect deny \
-        --conditions '{"paths": ["status"], "unless_member_of": "'"$board"'"}')
-    weir rule bind "$rule" --target-type object_type --target-id idea
+    deny() { weir rule create --rule-type access --effect deny --strict --target-type object_type "$@"; }
+    posts='--target-id profile --target-id idea --target-id comment --target-id vote'
+
+    deny --name "Only the staff set a status" --target-id idea \
+        --conditions '{"paths": ["data.status"], "unless_member_of": "'"$board"'"}'
 
     # Authors cannot change an idea that has its votes, and the staff cannot put words under the name of a user.
-    rule=$(weir rule create --name "Posts do not change" --rule-type access --effect deny \
-        --conditions '{"action": "update", "paths": ["name", "title", "text", "author", "idea"]}')
-    for type in profile idea comment vote; do
-        weir rule bind "$rule" --target-type object_type --target-id $type
-    done
+    deny --name "Posts do not change" $posts \
+        --conditions '{"action": "update", "paths": ["data.name", "data.title", "data.text", "data.author", "data.idea"]}'
 
-    # An owner could restore what the staff have deleted, or add a redaction rule that shows visitors another status or name.
+    # An owner could restore what the staff have deleted, or add a redaction rule that hides the status from visitors.
     # Without effects, this rule lets the staff undo the deletion of an idea together with its comments and votes.
-    rule=$(weir rule create --name "Only the staff restore posts and add rules" --rule-type access --effect deny --effects=false \
-        --conditions '{"action": ["restore", "rollback", "rule_change"], "unless_member_of": "'"$board"'"}')
-    for type in profile idea comment vote; do
-        weir rule bind "$rule" --target-type object_type --target-id $type
-    done
+    deny --name "Only the staff restore posts and add rules" --effects=false $posts \
+        --conditions '{"action": ["restore", "rollback", "rule_change"], "unless_member_of": "'"$board"'"}'
 
     # The files of a post would be public too.
-    rule=$(weir rule create --name "No attachments" --rule-type access --effect deny --conditions '{"action": "create"}')
-    weir rule bind "$rule" --target-type object_type --target-id weir.file
+    deny --name "No attachments" --target-id weir.file --conditions '{"action": "create"}'
 
     weir mail-template set verify --subject "Confirm your address" --text "Open this link to join the board: $page#verify={{token}}"
     weir mail-template set reset --subject "Choose a password" --text "Open this link to choose a password for the board: $page#reset={{token}}"
