@@ -138,6 +138,8 @@ func objectCallbacks() objects.Wiring {
 		AfterStore:      checks.AfterStore,
 		Deleted:         []func(*op.Tx, urn.ID){tenancy.Withdraw, unique.Release},
 		Moving:          []func(tx *op.Tx, h, was *objects.Header) error{unique.ReleaseMoved, flow.RevertMove},
+		HasReadPolicies: reads.HasPolicies,
+		ListsAreStrict:  reads.ListsAreStrict,
 		Moved:           lifecycle.KeepHolds,
 		Changed:         references.Follow,
 		CreatedByPlugin: tenancy.ShareOfPlugin,

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 
@@ -52,15 +53,18 @@ func (e *execution) runItem(item *entry.Item) error {
 	if err != nil {
 		return err
 	}
+
 	decision := op.Authorize(o, *e.tx.View(), in)
 	if f := decision.Fault(o.Need); f != nil {
 		return &rejection{fault: f, denial: denialOf(o, in, decision)}
 	}
+
 	e.tx.SetOperation(o.Name)
 	out, err := executeWithinOverdraft(e.tx, o, in, decision)
 	if err != nil {
-		return handlerError(err, o, in, decision)
+		return handlerError(e.explainToPublic(err, item), o, in, decision)
 	}
+
 	raw, err := op.Marshal(out)
 	if err != nil {
 		return &Defect{Operation: o.Name, Cause: err}
@@ -117,6 +121,16 @@ func execute(tx *op.Tx, o *op.Operation, in any, decision *op.Decision) (any, er
 		}
 	}
 	return op.Execute(o, tx, in)
+}
+
+// explainToPublic applies op.View.ExplainToPublic to a denial whose target the input names.
+func (e *execution) explainToPublic(err error, item *entry.Item) error {
+	denied, ok := errors.AsType[*op.AccessDenied](err)
+	if !ok || !bytes.Contains(item.Input, []byte(denied.Target.ID)) {
+		return err
+	}
+
+	return e.tx.View().ExplainToPublic(err, denied.Target)
 }
 
 // handlerError returns the error of the stage for the error of a handler.

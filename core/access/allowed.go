@@ -37,7 +37,7 @@ var Actions = op.NewQuery(Ops, op.Spec[ActionsInput, AllowedActions]{
 		"An empty ID stands for the operations that need no record. " +
 		"A record that you may not see gets the same answer as one that does not exist. The request changes nothing, and records no refusals.",
 	Route:   "POST /v1/access/actions",
-	Access:  op.Anyone("access_check"),
+	Access:  op.PubliclyWithCredential(op.Anyone("access_check"), ActionsInput.publicRead),
 	Faults:  []fault.Code{fault.LimitExceeded},
 	Cost:    2,
 	Example: ActionsInput{IDs: []string{string(sample.Object)}, Operations: []string{"object.delete", "object.update"}},
@@ -60,6 +60,9 @@ var Actions = op.NewQuery(Ops, op.Spec[ActionsInput, AllowedActions]{
 	}
 	return out, nil
 })
+
+// publicRead lets the probes count public access where the real calls do.
+func (ActionsInput) publicRead() op.PublicRead { return op.PublicRead{In: op.AnyScope} }
 
 // candidates returns the selected operations that the feature level of the cluster has.
 func (in *ActionsInput) candidates(v *op.View) []*op.Operation {

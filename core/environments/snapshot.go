@@ -104,6 +104,7 @@ var Restore = op.NewCommand(Ops, op.Spec[RestoreInput, temporal.Outcome]{
 		return nil
 	},
 	Prepare: func(env op.Env, in *RestoreInput) (string, error) { return "", op.Inspect(env, in.prepare) },
+	Options: []op.Option{op.WithTested(temporal.Tested[RestoreInput])},
 }, func(tx *op.Tx, in RestoreInput) (none temporal.Outcome, _ error) {
 	e, err := store.FindOpen(tx, "rollback", in.ID)
 	if err == nil {

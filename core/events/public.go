@@ -13,8 +13,8 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
-// The public follows the objects of a scope only in a stream that names it, and only from the moment at which that stream was opened.
-// Lists, event.get, webhooks and notifications would give it a history.
+// The public follows the objects of a scope only in a stream that names it or one of them, and only from the moment
+// at which that stream was opened. Lists, event.get, webhooks and notifications would give it a history.
 
 // publicFacts are the members of the data of an event that the public sees.
 var publicFacts = []string{audit.FactObject, objects.FactParent, factLifecycle, "level", "before_version"}
@@ -45,6 +45,23 @@ func (f *Filter) showPublicly(v *op.View, e *Event) (Event, bool) {
 	facts.Members = slices.DeleteFunc(facts.Members, func(m canon.Member) bool { return !slices.Contains(publicFacts, m.Name) })
 	shown.Data = new(op.JSON(facts.Append(nil)))
 	return shown, true
+}
+
+// showPublicObject is showPublicly for a filter that names an object in place of its public scope.
+func (f *Filter) showPublicObject(v *op.View, e *Event) (Event, bool) {
+	if f.TargetID != e.TargetID || e.Entry.Entity != op.EntityObject {
+		return Event{}, false
+	}
+
+	for share := range tenancy.Published(v.Now, e.Shared()) {
+		inScope := *f
+		inScope.ScopeID = share.ScopeID
+		if shown, ok := inScope.showPublicly(v, e); ok {
+			return shown, true
+		}
+	}
+
+	return Event{}, false
 }
 
 // publicTarget returns the object or file that an event is about, if the scope is public and that object has ever been shared there.

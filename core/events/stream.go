@@ -37,7 +37,8 @@ var Stream = op.NewFeed[StreamInput, Event](Ops, op.Spec[StreamInput, op.Raw]{
 	Summary: "Follow the events that you may see, as they happen.",
 	Doc: "The response consists of server-sent events. Each has an id, with which the stream resumes on any node without a missing or " +
 		"repeated event. The stream ends when your credential expires or is revoked, or after the last event up to until. " +
-		"With the scope_id of a public scope, each user gets the events of its objects and shares from the opening of the stream on, whatever since is.",
+		"With the scope_id of a public scope, each user gets the events of its objects and shares from the opening of " +
+		"the stream on, whatever since is. The target_id of a public object does the same for that object.",
 	Route:    "GET /v1/events/stream",
 	Access:   op.Anyone("read"),
 	Faults:   []fault.Code{fault.ValidationFailed},
@@ -108,7 +109,7 @@ func (in *StreamInput) show(v *op.View, at streamPosition, e *Event) (Event, boo
 	case in.AccessChanges && changesAccess(v, e, in.ScopeID):
 		return accessNotice(v, e), true
 	case in.ScopeID == "":
-		return Event{}, false
+		return in.showPublicObject(v, e)
 	}
 	return in.showPublicly(v, e)
 }

@@ -515,9 +515,6 @@ const (
 	// PublicRefusals gives the reason when a command is refused on an object that the caller can read publicly. At
 	// earlier levels, the object is not found.
 	PublicRefusals Gate = 13
-	// RecordedAnswers records each answer that depends on content under a strict read policy. At earlier levels, only
-	// answers that contain the content are recorded.
-	RecordedAnswers Gate = 13
 	// ViewTags lets a precondition name the view for which its tag was issued. At earlier levels, it compares only the
 	// version.
 	ViewTags Gate = 13

@@ -43,7 +43,7 @@ var Move = op.NewCommand(Pipelines, op.Spec[MoveInput, StagedObject]{
 	Faults:  []fault.Code{fault.ValidationFailed, fault.VersionConflict, fault.StageTransitionDenied},
 	Undo:    op.Reversible("a rollback"),
 	Example: MoveInput{ObjectInput: ObjectInput{examplePipeline.ID, sample.Object}, To: "approved"}, Result: exampleStage,
-	Options: []op.Option{op.WithCheck(checkMover)},
+	Options: []op.Option{op.WithCheck(checkMover), op.TestsContent},
 }, move)
 
 // find returns the pipeline and the object, if the caller can see both and the object takes part.
@@ -71,7 +71,7 @@ func (in *MoveInput) authorize(v *op.View) (*Pipeline, *objects.Header, error) {
 	p, object, err := in.find(v, ActionMove)
 	switch {
 	case err != nil:
-		return nil, nil, err
+		return nil, nil, v.ExplainToPublic(err, op.Object(in.ObjectID))
 	case !p.HasStage(in.To):
 		return nil, nil, fault.Invalid("/to", "must be the name of a stage of this pipeline")
 	}

@@ -88,6 +88,7 @@ var Promote = op.NewCommand(environments.Ops, op.Spec[PromoteInput, Promotions]{
 		promotion := in.(PromoteInput)
 		return promotion.takesAll() || slices.ContainsFunc(promotion.ObjectIDs, func(id urn.ID) bool { return objects.Checked(v, id) })
 	},
+	Options: []op.Option{op.WithTested(testedByPromotion)},
 }, func(tx *op.Tx, in PromoteInput) (none Promotions, _ error) {
 	e, err := environments.FindOpen(tx, objects.ActionPromote, in.ID)
 	if err != nil {
@@ -190,4 +191,17 @@ func (in *PromoteInput) take(tx *op.Tx, e *environments.Environment, id urn.ID) 
 	}
 	_, err := tenancy.ProjectWith(tx, project, func(*op.Tx, urn.ID, *objects.Header) error { return blocked })
 	return err
+}
+
+// testedByPromotion returns the objects of a dry run, whose content has passed or failed the checks.
+func testedByPromotion(_ PromoteInput, out Promotions) (tested []op.Target) {
+	if !out.DryRun {
+		return nil
+	}
+
+	for _, item := range out.Items {
+		tested = append(tested, op.Object(item.ObjectID))
+	}
+
+	return tested
 }

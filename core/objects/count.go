@@ -126,6 +126,7 @@ func countByData(v *op.View, list *ListInput, in *CountInput) (Counted, error) {
 	if f != nil {
 		return Counted{}, f
 	}
+
 	q.collected = append(q.collected, tally.Size)
 	run := q.run
 	if in.GroupBy != "" || in.hasMeasures() { // the answer has values of the objects
@@ -138,8 +139,10 @@ func countByData(v *op.View, list *ListInput, in *CountInput) (Counted, error) {
 		return Counted{}, err
 	}
 	q.useMemory(0)
+
 	out := Counted{Count: found.Count, Complete: !found.Incomplete, Measures: measuresOf(tally, tally.Total()), Warning: cmp.Or(q.Warning(), tally.Warning())}
 	out.OffersOmitted = q.offersOmitted
+	out.Warning = cmp.Or(list.PublicWarning(v), out.Warning)
 	if hidden := q.Hidden(); len(hidden) > 0 {
 		out.Redacted = &hidden
 		out.Warning = cmp.Or(out.Warning, "a rule hides "+strings.Join(hidden, ", ")+" from you in some objects, "+

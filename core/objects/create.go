@@ -49,6 +49,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Object]{
 		op.WithScopeOfNew(func(in CreateInput) urn.ID { return in.ScopeID }),
 		op.WithRebuild(rebuildCreated),
 		op.EchoesContent,
+		op.TestsContent,
 	},
 }, func(tx *op.Tx, in CreateInput) (Object, error) {
 	if in.ScopeID != "" {
@@ -173,6 +174,7 @@ var CreateMany = op.NewCommand(Ops, op.Spec[CreateManyInput, CreateManyOutput]{
 		}),
 		op.WithScopeOfNew(func(in CreateManyInput) urn.ID { return in.ScopeID }),
 		op.EchoesContent,
+		op.TestsContent,
 	},
 }, func(tx *op.Tx, in CreateManyInput) (CreateManyOutput, error) {
 	out := CreateManyOutput{Items: make([]Object, len(in.Items))}

@@ -26,8 +26,22 @@ type evaluation struct {
 	gate              search.Gate
 }
 
-// run evaluates the query on the tables of the cache, and on the objects that these do not cover.
+// run evaluates the query, and records the content that it tests. The caller of a query about files does that itself.
 func (q *query) run(o search.Options) (search.Result, error) {
+	if q.parent == "" {
+		q.tested = q.newTestedTypes()
+	}
+
+	found, err := q.evaluate(o)
+	if err == nil {
+		q.tested.record(found.Count)
+	}
+
+	return found, err
+}
+
+// evaluate evaluates the query on the tables of the cache, and on the objects that these do not cover.
+func (q *query) evaluate(o search.Options) (search.Result, error) {
 	v, deleted := q.v, search.Skip
 	if q.in.Include != "" {
 		deleted = search.Cached
@@ -41,6 +55,7 @@ func (q *query) run(o search.Options) (search.Result, error) {
 		run.Evaluate(func(r *search.Run) { addEach(r, slices.Values(ids)) })
 		return run.Finish(), nil
 	}
+
 	stale := q.parent != "" && q.Uses("owner_id") // a transfer does not rewrite the headers of files
 	past, drafted := q.newPastGate(), q.drafted()
 	o.Replaced = search.NewIDSet(drafted)
@@ -52,6 +67,7 @@ func (q *query) run(o search.Options) (search.Result, error) {
 		}
 		defer done()
 	}
+
 	e.gate = q.selection.Gate(e.tables)
 	if past != nil {
 		past.Gate, e.gate = e.gate, past
@@ -278,6 +294,9 @@ func (q *query) read(id search.ID) *search.Document {
 	if !ok {
 		return nil
 	}
+
+	q.tested.add(h.Type)
+
 	counting := withoutColdStore(q.v)
 	counting.Masks = &op.MaskBudget{}
 	c := current(q.v, h).Output(counting, Recipient{Authorized: true})

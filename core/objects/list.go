@@ -1,6 +1,7 @@
 package objects
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -118,7 +119,11 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Object]]{
 	if err != nil {
 		return op.Page[Object]{}, err
 	}
-	return q.list(b)
+
+	page, err := q.list(b)
+	page.Warning = cmp.Or(in.PublicWarning(v), page.Warning)
+
+	return page, err
 })
 
 // walk fills a page from the indexes, and returns the cursor of the next one.

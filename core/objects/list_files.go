@@ -34,7 +34,13 @@ func (h *Header) ListFiles(v *op.View, in FileQuery) (op.Page[Object], error) {
 	}
 	q.parent, q.only = h.ID, in.Only
 	q.ByName("key", in.Prefix, in.Exact)
-	return q.list(b)
+
+	page, err := q.list(b)
+	if len(page.Items) == 0 && (in.Filter != "" || in.Prefix != "") { // other pages are recorded with their files
+		h.AuditTestedFiles(v)
+	}
+
+	return page, err
 }
 
 // FilesPrefix returns Source.Prefix for the files of an object.

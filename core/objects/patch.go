@@ -28,14 +28,18 @@ var Patch = op.NewCommand(Ops, op.Spec[PatchInput, Object]{
 	Summary: "Change a part of an object's content.",
 	Doc: "The patch is applied to the newest version, so concurrent changes of other fields are kept. Like an update, every patch creates a version. " +
 		"It cannot set a field to null; use object.update for that. The reply has no data unless you can read the object with the same key.",
-	Route:      "PATCH /v1/objects/{id}",
-	Access:     op.May("update", op.Write, func(in PatchInput) op.Target { return op.Object(in.ID) }).Impersonable().InBranches(op.Drafts),
-	Faults:     []fault.Code{fault.NotFound, fault.PermissionDenied, fault.IsolationViolation, fault.VersionConflict, fault.PreconditionRequired, fault.PayloadTooLarge, fault.LimitExceeded, fault.ImportedObject, fault.AlreadyExists, fault.PreconditionFailed},
-	Example:    PatchInput{ID: sample.Object, Version: 1, Patch: op.JSON(`{"title":"final"}`)},
-	Result:     example,
-	Undo:       op.Reversible("update the object with the data of the previous version"),
-	Versioned:  true,
-	Options:    []op.Option{op.ReplacesContent, op.WithRebuild(func(v *op.View, id urn.ID) Object { return hideDenied(v, rebuild(v, id)) })},
+	Route:     "PATCH /v1/objects/{id}",
+	Access:    op.May("update", op.Write, func(in PatchInput) op.Target { return op.Object(in.ID) }).Impersonable().InBranches(op.Drafts),
+	Faults:    []fault.Code{fault.NotFound, fault.PermissionDenied, fault.IsolationViolation, fault.VersionConflict, fault.PreconditionRequired, fault.PayloadTooLarge, fault.LimitExceeded, fault.ImportedObject, fault.AlreadyExists, fault.PreconditionFailed},
+	Example:   PatchInput{ID: sample.Object, Version: 1, Patch: op.JSON(`{"title":"final"}`)},
+	Result:    example,
+	Undo:      op.Reversible("update the object with the data of the previous version"),
+	Versioned: true,
+	Options: []op.Option{
+		op.ReplacesContent,
+		op.TestsContent,
+		op.WithRebuild(func(v *op.View, id urn.ID) Object { return hideDenied(v, rebuild(v, id)) }),
+	},
 	NeedsBasis: func(v *op.View, in any) bool { return Checked(v, in.(PatchInput).ID) },
 }, func(tx *op.Tx, in PatchInput) (Object, error) {
 	out, err := update(tx, UpdateInput{ID: in.ID, Data: in.Patch, Reason: in.Reason, Version: in.Version}, func(newest *Version) (op.Text, error) {

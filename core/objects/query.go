@@ -55,6 +55,8 @@ type query struct {
 	offersOmitted, allOffers bool
 	// collected return the memory of the values that the call has collected so far.
 	collected []func() int
+	// tested is nil unless a read policy may record the run.
+	tested *testedTypes
 }
 
 // keyOrders are the orders that the indexes have.

@@ -37,6 +37,8 @@ const (
 type relations struct {
 	// v is the view of the call. byID is the view for included objects, which any public scope can make readable if one counts for the call.
 	v, byID *op.View
+	// newest is nil, unless the call continues a list at an earlier revision. It has the public access of byID.
+	newest *op.View
 	// list has the restrictions of the call.
 	list *ListInput
 
@@ -55,6 +57,12 @@ type relations struct {
 // newRelations parses the parameters in list.Related.
 func newRelations(v *op.View, list *ListInput) (*relations, error) {
 	r := &relations{v: v, byID: withPublicIn(v, op.AnyScope), list: list}
+	if v.Continues && list.publicRead("").In != "" {
+		r.newest = v.WithPublicIn(op.AnyScope)
+		r.newest.View = v.Now
+		r.newest.At = v.Time
+	}
+
 	var faults [4]*fault.Fault
 	r.fields, faults[0] = search.ParseFields(list.Fields, "fields")
 	r.expand, faults[1] = search.ParseExpand(list.Expand)
@@ -96,16 +104,21 @@ func (r *relations) include(item *Object) bool {
 	if len(item.Redacted) > 0 { // a replacement can look like an ID
 		data = r.v.Mask(item.ID).Omit(data)
 	}
+
 	for _, text := range search.TextsAt(data, r.expand) {
 		id := urn.ID(text)
 		if r.seen[id] || !urn.IsValid(id, urn.PrefixObject) {
 			continue
 		}
 		r.seen[id] = true
-		o, ok := r.get(id)
+		o, ok := r.get(r.byID, id)
+		if !ok && r.newest != nil && !r.v.Decide("read", op.Read, op.Object(id)).Allowed {
+			o, ok = r.get(r.newest, id)
+		}
 		if !ok {
 			continue
 		}
+
 		o.Data = r.includedFields.Keep(o.Data)
 		size := len(id) + len(`"":,`) + len(o.AppendJSON(nil))
 		if len(r.included) == maxIncluded || r.bytes+size > maxIncludedBytes {
@@ -118,8 +131,7 @@ func (r *relations) include(item *Object) bool {
 }
 
 // get returns an object if object.get would return it.
-func (r *relations) get(id urn.ID) (Object, bool) {
-	v := r.byID
+func (r *relations) get(v *op.View, id urn.ID) (Object, bool) {
 	h, ok := findIncluded(v, id, false)
 	if !ok || !r.keyReaches(h) || !v.Decide("read", op.Read, op.Object(id)).Allowed {
 		return Object{}, false
@@ -156,7 +168,8 @@ func (r *relations) finish(items []Object) (*map[urn.ID]Object, error) {
 	for i := range r.included {
 		o := &r.included[i]
 		byID[o.ID] = *o
-		r.byID.AuditContentRead(op.Record{Action: "read", Entity: op.EntityObject, TargetType: o.Type, TargetID: o.ID, Related: true})
+		read := op.Record{Action: "read", Entity: op.EntityObject, TargetType: o.Type, TargetID: o.ID, Related: true}
+		cmp.Or(r.newest, r.byID).AuditContentRead(read)
 	}
 	return &byID, nil
 }

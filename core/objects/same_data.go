@@ -26,6 +26,11 @@ func SameData(v *op.View, id urn.ID, a, b uint64) bool {
 	if !mayCompare(v, x, y) {
 		return false
 	}
+
+	if !state.InCommand(v.Now) {
+		state.OrZero(Find(v.Now, id)).AuditTested(v)
+	}
+
 	data := x.comparable()
 	return data != nil && bytes.Equal(data, y.comparable())
 }

@@ -137,6 +137,7 @@ var Delete = op.NewCommand(Ops, op.Spec[DeleteInput, op.Nothing]{
 	Relief:     true,
 	Versioned:  true,
 	NeedsBasis: func(v *op.View, _ any) bool { return v.Branch() != "" && SealingOf(v).On },
+	Options:    []op.Option{op.TestsContent},
 }, func(tx *op.Tx, in DeleteInput) (op.Nothing, error) {
 	h, ok := findChanged(tx, in.ID)
 	if !ok {
@@ -184,6 +185,7 @@ var Restore = op.NewCommand(Ops, op.Spec[RestoreInput, Object]{
 	Undo:       op.Reversible("object.delete"),
 	NeedsBasis: func(v *op.View, in any) bool { return Checked(v, in.(RestoreInput).ID) },
 	Versioned:  true,
+	Options:    []op.Option{op.TestsContent},
 }, func(tx *op.Tx, in RestoreInput) (Object, error) {
 	h, ok := findChanged(tx, in.ID)
 	if !ok {

@@ -45,6 +45,7 @@ var Transfer = op.NewCommand(Ops, op.Spec[TransferInput, Ownership]{
 	Example: TransferInput{ID: sample.Object, OwnerID: "bob"},
 	Result:  Ownership{ObjectID: sample.Object, OwnerID: "bob", PreviousOwnerID: "alice"},
 	Undo:    op.Reversible("object.transfer"),
+	Options: []op.Option{op.TestsContent},
 }, func(tx *op.Tx, in TransferInput) (Ownership, error) {
 	h, ok := Find(tx, in.ID)
 	if !ok {

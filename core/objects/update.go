@@ -27,7 +27,7 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Object]{
 	Result:     example,
 	Undo:       op.Reversible("update the object with the data of the previous version"),
 	Versioned:  true,
-	Options:    []op.Option{op.ReplacesContent, op.EchoesContent, op.WithRebuild(rebuild)},
+	Options:    []op.Option{op.ReplacesContent, op.EchoesContent, op.TestsContent, op.WithRebuild(rebuild)},
 	NeedsBasis: func(v *op.View, in any) bool { return Checked(v, in.(UpdateInput).ID) },
 }, func(tx *op.Tx, in UpdateInput) (Object, error) {
 	return update(tx, in, nil)

@@ -35,6 +35,10 @@ type Wiring struct {
 	// Homes and Selector are the parts of the access decision that need the types of this package.
 	Homes    Homes
 	Selector Selector
+	// HasReadPolicies reports whether any read can be strict, and ListsAreStrict whether the caller's lists of a
+	// type are.
+	HasReadPolicies func(v state.View) bool
+	ListsAreStrict  func(v *op.View, typ string) bool
 	// OrgOfKey returns the organization whose imports a key seals.
 	OrgOfKey func(v state.View, ref string) urn.ID
 }

@@ -42,6 +42,8 @@ type Access struct {
 	specialFor string
 	// public is the function of Publicly.
 	public func(in any) PublicRead
+	// needsCredential is set by PubliclyWithCredential.
+	needsCredential bool
 	// implied is the function of ImpliedBy.
 	implied func(v *View, in any) bool
 	// callers and faults are set by InHandler.

@@ -112,6 +112,8 @@ type View struct {
 	IgnoresBlocks bool
 	// PublicIn is Request.PublicIn for the decisions about the caller; see PublicReadOf and WithPublicIn.
 	PublicIn urn.ID
+	// Continues is Call.Continues.
+	Continues bool
 	// ByLink is set if the answer goes to the bearer of the caller's share link, which does not count as an owner for redaction.
 	ByLink bool
 	// Masks, unless nil, pays for the masks of a query that were not cached.
@@ -146,6 +148,13 @@ func (v *View) AuditRead(r Record) {
 func (v *View) AuditContentRead(r Record) {
 	r.Ordinary, r.PublicIn = true, v.PublicIn
 	v.AuditRead(r)
+}
+
+// AuditTestedContent reports that the answer depends on content that it does not contain, like a count with a filter.
+// Only a strict read policy records that. A record without a TargetID stands for the objects of its type.
+func (v *View) AuditTestedContent(r Record) {
+	r.Tested = true
+	v.AuditContentRead(r)
 }
 
 // Tx is the context of a command: the transaction, the caller and its access rights.
@@ -239,6 +248,8 @@ type Record struct {
 	Denied bool
 	// Ordinary reads follow the read audit policy. All other reads are recorded before the reply.
 	Ordinary bool
+	// Tested marks the ordinary reads of View.AuditTestedContent.
+	Tested bool
 	// Items is the number of items that an ordinary read of a list returned.
 	Items uint64
 	// IDs are the objects whose content a list returned.
@@ -390,6 +401,9 @@ type Call struct {
 	MinRevision uint64
 	// Stale requests a read without confirmation by a quorum, which requires a permission.
 	Stale bool
+	// Continues reports that the node has set At itself, to the revision of the first page of a list. The objects of
+	// expand then keep their public access, in their newest version. Clients cannot send it.
+	Continues bool
 	// Count requests the total length of a list in addition to one page.
 	Count bool
 	// Trace is the cause of the call, as declared by the caller.

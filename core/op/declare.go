@@ -233,6 +233,7 @@ type Operation struct {
 	typed   typedSpec
 	command func(tx *Tx, in any) (any, error)
 	refuse  func(out any) *fault.Fault
+	tested  func(in, out any) []Target
 	// disclosure is set by WithDisclosure.
 	disclosure *disclosure
 	probing    probing
@@ -268,7 +269,10 @@ func setAccess(o *Operation, a Access) {
 	if a.special != nil {
 		o.Rights += "; also " + a.specialFor
 	}
-	o.Public = a.public != nil
+	o.Public = a.public != nil && !a.needsCredential
+	if a.needsCredential && a.kind == ruleMay {
+		o.Rights += "; also the readers of a public scope, with a credential"
+	}
 	if o.Public {
 		o.Rights += "; also the readers of a public scope, who need no credential if it is open to anyone"
 	}
@@ -315,6 +319,9 @@ func Authorize(o *Operation, v View, in any) *Decision {
 		d.AuditAction = o.rule.auditAction
 	}
 	d.Visible = d.Visible || len(d.MissingPermissions) > 0 && v.Caller.HoldsAny(o.rule.seenBy...)
+	if !d.Visible && o.Kind == KindCommand {
+		d.Refusal = cmp.Or(publicRefusal(v, TargetOf(o, in), d.Fault(o.Need), o.Need), d.Refusal)
+	}
 	return d
 }
 

@@ -42,10 +42,6 @@ func ReplacesContent(o *Operation) { o.ReplacesContent = true }
 // their first attempt. Other commands do so after their basis was outdated.
 func TakesTurns(o *Operation) { o.TakesTurns = true }
 
-// TestsContent marks a command whose caller can choose errors that depend on the content of its target, an object. Where reads are
-// recorded strictly, a call that fails is recorded as a read.
-func TestsContent(o *Operation) { o.TestsContent = true }
-
 // ManyNames marks an operation whose input can have more JSON names than others, as many as canon.ParseLarge accepts. A command
 // can have them from feature.ManyNames.
 func ManyNames(o *Operation) { o.ManyNames = true }

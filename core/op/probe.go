@@ -109,9 +109,15 @@ func (p *Prober) try(tx *Tx, o *Operation, id urn.ID) bool {
 	if id != "" && !o.probing.fitsField(id) {
 		return isAuthorizedForSome(tx, o) && o.probing.otherCheck(tx, id) == nil
 	}
+
 	in := probeInput(o, id)
+	v := p.queryView(tx)
+	if p.view.PublicIn != "" {
+		v.PublicIn = PublicReadOf(o, &Call{}, in).In
+	}
+
 	switch {
-	case !Authorize(o, *tx.View(), in).Allowed:
+	case !Authorize(o, *v, in).Allowed:
 		return false
 	case id == "":
 		return !isDeniedWithoutRecord(tx, o, in)
@@ -120,7 +126,7 @@ func (p *Prober) try(tx *Tx, o *Operation, id urn.ID) bool {
 	case o.Kind == KindCommand:
 		return tryCommand(tx, o, in)
 	case o.Kind == KindQuery && (o.rule.kind == ruleAnyone || !needsMore(o)):
-		_, err := o.Answer(p.queryView(tx), in)
+		_, err := o.Answer(v, in)
 		return !refuses(err)
 	}
 	return true

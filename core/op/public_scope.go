@@ -38,6 +38,12 @@ func Publicly[In any](a Access, read func(in In) PublicRead) Access {
 	return a.taking(reflect.TypeFor[In]())
 }
 
+// PubliclyWithCredential is Publicly for a query that no Visitor can call.
+func PubliclyWithCredential[In any](a Access, read func(in In) PublicRead) Access {
+	a.needsCredential = true
+	return Publicly(a, read)
+}
+
 // PublicReadOf returns what a call of a client reads through public scopes. The runner sets View.PublicIn from it, so queries that other
 // operations run never use public access.
 //

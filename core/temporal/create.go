@@ -1,11 +1,13 @@
 package temporal
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -132,7 +134,7 @@ var Create = op.NewCommand(Rollbacks, op.Spec[CreateInput, Outcome]{
 	Validate: func(in *CreateInput) *fault.Fault { return in.validate() },
 	Prepare:  func(env op.Env, in *CreateInput) (string, error) { return "", in.prepare(env) },
 	Explain:  (*Outcome).Explain,
-	Options:  []op.Option{op.OnRecords(checkRollback)},
+	Options:  []op.Option{op.OnRecords(checkRollback), op.WithTested(Tested[CreateInput])},
 }, func(tx *op.Tx, in CreateInput) (Outcome, error) {
 	return execute(tx, request{CreateInput: in})
 })
@@ -173,3 +175,9 @@ const (
 	exampleEntry    urn.ID = "aud_01890a5d0c1e7000a000000000000007"
 	exampleRollback urn.ID = "aud_01890a5d0c1e7000a000000000000008"
 )
+
+// Tested is the function of op.WithTested for a command with an Outcome. A rollback skips equal data, and can be denied
+// because of a unique value.
+func Tested[In any](_ In, out Outcome) []op.Target {
+	return slicesx.Map(slices.Concat(out.Skipped, out.Denied, out.WouldRollback, out.WouldSkip, out.WouldDeny), op.Object)
+}

@@ -105,7 +105,7 @@ func (t target) entries() audit.Filter {
 // isChange reports whether an entry records a change, not a read or a leak.
 func isChange(c *op.Catalog, e *chain.Entry) bool {
 	switch e.Action {
-	case audit.ActionSecretResolve, audit.ActionSecretRead, audit.ActionLeak:
+	case "read", audit.ActionSecretResolve, audit.ActionSecretRead, audit.ActionLeak:
 		return false
 	}
 	o, known := c.Lookup(e.Operation)

@@ -39,9 +39,14 @@ func (g *Gateway) runCommand(ctx context.Context, call *op.Call) (*op.Reply, err
 	w := write{gateway: g, call: call}
 	reply, err := w.run(ctx)
 	if err != nil {
-		err = w.recordTestedContent(ctx, err)
+		return reply, w.recordFailure(ctx, err)
 	}
-	return reply, err
+
+	if err := w.recordSuccess(ctx); err != nil {
+		return nil, err
+	}
+
+	return reply, nil
 }
 
 // run takes a command through its stages. The first stage that returns an error rejects the call, unless a retry can succeed.

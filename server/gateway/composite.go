@@ -9,10 +9,12 @@ import (
 	"slices"
 	"time"
 
+	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects/portable"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/memory"
 	"github.com/weir-store/weir/server/rowfile"
 	"github.com/weir-store/weir/server/stream"
@@ -174,11 +176,20 @@ func (c *composite) answer(ctx context.Context, body []byte) (*op.Reply, error) 
 	}
 	c.turn = inputTurn{states.scheduler.Begin(tenant, callerName(limitedAs(&c.caller), c.call.Address))}
 	defer c.turn.end()
+
 	caller := rowfile.Caller{
 		Runner: c, Org: c.call.Trace.OrgID, Branch: op.BranchOf(&c.caller, &c.call.Trace),
 		Yield:   func() error { return c.turn.yield(ctx) },
 		Reserve: func(size int) error { return c.reserve(ctx, int64(size)) },
+		IsPublic: func(scope urn.ID) (public bool, err error) {
+			err = states.read(ctx, func(s *openState) error {
+				public = access.IsPublicTo(s.view, c.caller.ID, scope, s.time)
+				return nil
+			})
+			return public, err
+		},
 	}
+
 	var out any
 	switch in := c.in.(type) {
 	case portable.ParseInput:
@@ -248,6 +259,7 @@ func (c *composite) Run(ctx context.Context, inner *op.Call) (*op.Reply, error) 
 		Token: outer.Token, Proof: outer.Proof, ActAs: outer.ActAs, Impersonation: outer.Impersonation, Trace: outer.Trace,
 		RequestID: outer.RequestID, Address: outer.Address, Agent: outer.Agent, Lease: outer.Lease, Free: true,
 	}
+	call.Continues = inner.Continues
 	call.Trace.OrgID = cmp.Or(inner.Trace.OrgID, outer.Trace.OrgID)
 	c.turn.pause()
 	return c.gateway.Run(ctx, call)

@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -101,14 +102,11 @@ type queryRunner struct {
 // run answers a query, once the audit trail has the reads that it must have first.
 func (r *queryRunner) run(ctx context.Context, s *openState, q *query) (*op.Reply, error) {
 	result, err := r.answer(ctx, s, q, q.in)
-	if err != nil {
-		return nil, err
+	if err == nil && q.call.Count {
+		result.out, err = r.count(ctx, s, q, result.out)
 	}
-
-	if q.call.Count {
-		if result.out, err = r.count(ctx, s, q, result.out); err != nil {
-			return nil, err
-		}
+	if err != nil {
+		return nil, r.recordFailure(ctx, q, result.strict, err)
 	}
 
 	if content, isDownload := result.out.(*op.Content); isDownload {
@@ -178,6 +176,19 @@ func (r *queryRunner) record(ctx context.Context, q *query, result *queryResult)
 	return nil
 }
 
+// recordFailure commits the strict reads of a query whose error can depend on content, such as an exceeded limit. It
+// returns that error, unless they cannot be committed.
+func (r *queryRunner) recordFailure(ctx context.Context, q *query, strict []op.Record, failure error) error {
+	strict = slices.DeleteFunc(strict, func(read op.Record) bool { return !read.Ordinary && !read.Tested })
+	if len(strict) == 0 || !isAnswer(failure) || isShortage(failure) {
+		return failure
+	}
+
+	setRepeatable(q.call, false)
+
+	return cmp.Or(r.record(ctx, q, &queryResult{strict: strict}), failure)
+}
+
 // queryResult is the output of a query, with its audit records: strict ones are
 // committed before the reply, ordinary ones soon after.
 type queryResult struct {
@@ -197,6 +208,7 @@ func (r *queryRunner) answer(ctx context.Context, s *openState, q *query, in any
 	turn := s.compute(ctx, q.call, &q.caller)
 	defer turn.end()
 	v.Context, v.Count, v.PublicIn = turn, q.call.Count, op.PublicReadOf(o, q.call, in).In
+	v.Continues = q.call.Continues
 	if q.call.At != "" {
 		past, at, err := r.openPast(s, q.call.At)
 		if err != nil {
@@ -248,11 +260,12 @@ func (r *queryRunner) answer(ctx context.Context, s *openState, q *query, in any
 		err = personal.CheckPast(v.Now, op.IDInPath(o, in))
 	}
 
-	if err == nil && len(records) == 0 && q.caller.OnBehalfOf() != "" {
-		records = []op.Record{impersonatedRead(o, in)}
+	if err == nil && q.caller.OnBehalfOf() != "" && !slices.ContainsFunc(records, isUntested) {
+		records = append(slices.Clip(records), impersonatedRead(o, in))
 	}
 
 	if q.caller.ID != op.Visitor { // the decision has kept it from everything whose reads are strict
+		v.AllReasons = authorizing.AllReasons
 		result.addRecords(&v, records, decision)
 	}
 
@@ -289,16 +302,22 @@ func impersonatedRead(o *op.Operation, in any) op.Record {
 	return op.Record{Action: o.Action, Entity: target.Entity, TargetType: target.Entity, TargetID: target.ID}
 }
 
+func isUntested(read op.Record) bool { return !read.Tested }
+
 // addRecords sorts records by the policy for reads, which may also drop them. Reads
-// under impersonation are always strict.
+// under impersonation are always strict, unless they only test content.
 func (r *queryResult) addRecords(v *op.View, records []op.Record, decision *op.Decision) {
-	var strictLists, batchedLists []op.Record
+	var strictLists, batchedLists, testedTypes []op.Record
 	for i := range records {
 		read, mode := &records[i], reads.Strict
-		if read.Ordinary && v.Caller.OnBehalfOf() == "" {
+		if read.Ordinary && (read.Tested || v.Caller.OnBehalfOf() == "") {
 			mode = reads.Mode(v.Now, &v.Caller, read, decisionFor(v, read, decision))
 		}
+
 		switch included := read.Related && read.TargetID != ""; {
+		case read.Tested && mode != reads.Strict:
+		case read.Tested && read.TargetID == "":
+			testedTypes = append(testedTypes, *read)
 		case included && mode == reads.Strict:
 			strictLists = addToList(strictLists, read)
 		case included && mode == reads.Batched:
@@ -307,11 +326,19 @@ func (r *queryResult) addRecords(v *op.View, records []op.Record, decision *op.D
 			r.add(v, read, mode)
 		}
 	}
+
 	for i := range strictLists {
 		r.add(v, &strictLists[i], reads.Strict)
 	}
 	for i := range batchedLists {
 		r.add(v, &batchedLists[i], reads.Batched)
+	}
+
+	for _, read := range testedTypes { // one entry for a type is enough
+		hasType := func(list op.Record) bool { return list.TargetID == "" && list.TargetType == read.TargetType }
+		if !slices.ContainsFunc(r.strict, hasType) {
+			r.strict = append(r.strict, read)
+		}
 	}
 }
 

@@ -9,15 +9,18 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
-// decisionFor returns the decision by which the read policies apply to a record. call is the decision that allowed the call, which is
-// not about related objects.
+// decisionFor returns the decision by which the read policies apply to a record. call is the decision that allowed the
+// call, which need not be about the object of the record. With v.AllReasons, each object gets a decision of its own.
 func decisionFor(v *op.View, r *op.Record, call *op.Decision) *op.Decision {
 	if r.Related {
 		call = &op.Decision{}
 	}
-	if !r.Related && !r.ScopeID.IsBranch() && v.Branch() == "" || r.TargetID == "" || !reads.HasScopePolicies(v.Now) {
+
+	decides := v.AllReasons || r.Related || r.ScopeID.IsBranch() || v.Branch() != ""
+	if !decides || r.Entity != op.EntityObject || r.TargetID == "" || !reads.HasScopePolicies(v.Now) {
 		return call
 	}
+
 	explaining := *v
 	explaining.AllReasons, explaining.PublicIn = true, r.PublicIn
 	d := op.Decision{Reasons: slices.Clone(call.Reasons)}

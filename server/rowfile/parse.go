@@ -57,6 +57,8 @@ type Caller struct {
 	Yield func() error
 	// Reserve returns when the handler may hold a number of bytes in total, or with the reason why it must stop.
 	Reserve func(bytes int) error
+	// IsPublic reports whether the caller belongs to the public of a scope now.
+	IsPublic func(scope urn.ID) (bool, error)
 }
 
 // Parse answers object.parse.

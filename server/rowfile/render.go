@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strconv"
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
@@ -21,6 +20,7 @@ const maxPartBytes = 8 << 20
 
 // position is where a file continues. The gateway has sealed the cursor of the list, and the rest grants nothing.
 type position struct {
+	// revision is 0 if each page is of the newest state; see renderer.list.
 	revision uint64
 	// written is the number of objects in the earlier parts.
 	written uint64
@@ -75,6 +75,7 @@ type renderer struct {
 }
 
 func (r *renderer) page(ctx context.Context, limit int) (op.Page[portable.FilePart], error) {
+	r.held = 0
 	list, err := r.list(ctx, limit)
 	if err != nil {
 		return op.Page[portable.FilePart]{}, err
@@ -86,37 +87,6 @@ func (r *renderer) page(ctx context.Context, limit int) (op.Page[portable.FilePa
 	}
 	page := op.NewPage([]portable.FilePart{part}, next)
 	page.Total, page.OffersOmitted, page.Warning = list.Total, list.OffersOmitted, list.Warning
-	return page, err
-}
-
-// list returns the next objects. The first call fixes the revision.
-func (r *renderer) list(ctx context.Context, limit int) (page op.Page[objects.Object], err error) {
-	in := &r.in
-	call := &op.Call{Op: objects.List.Name, Operation: objects.List.Operation, At: in.AsOf, Count: r.count}
-	if r.from.revision != 0 {
-		call.At, call.MinRevision = strconv.FormatUint(r.from.revision, 10), r.from.revision
-	}
-	call.Input, err = op.Marshal(objects.ListInput{
-		Type: in.Type, OwnedOnly: in.OwnedOnly, Include: in.Include, Order: in.Order, Where: in.Where,
-		CreatedAfter: in.CreatedAfter, CreatedBefore: in.CreatedBefore, UpdatedAfter: in.UpdatedAfter, UpdatedBefore: in.UpdatedBefore,
-		Paging: op.Paging{Limit: limit, Cursor: r.from.cursor}, Related: objects.Related{Expand: expansion(r.columns)},
-	})
-	if err != nil {
-		return page, err
-	}
-	reply, err := r.caller.Run(ctx, call)
-	if f, ok := fault.Of(err); ok && len(f.Items) == 1 && f.Items[0].Parameter == "at" {
-		return page, fault.InvalidInput("/as_of", f.Items[0].Code, f.Items[0].Detail)
-	}
-	if err != nil {
-		return page, err
-	}
-	r.from.revision = reply.Revision
-	r.held = 2 * len(reply.Output)
-	if err := r.caller.Reserve(r.held); err != nil {
-		return page, err
-	}
-	err = op.Unmarshal(reply.Output, &page)
 	return page, err
 }
 

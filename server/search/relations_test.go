@@ -252,7 +252,16 @@ func TestRelatedReadsFollowTheirOwnPolicies(t *testing.T) {
 		got = append(got, fmt.Sprint(e.Operation, " ", e.TargetType, " ", e.Metadata.Items))
 	}
 	slices.Sort(got)
-	want := []string{"object.count author 2", "object.count salary 1", "object.count vote 1", "object.get author 2", "object.get salary 1", "object.get vote 1"}
+
+	// The two counts without a type test each type that ann reads. A type without a match has 0 items.
+	want := []string{
+		"object.count author 0", "object.count author 0", "object.count author 2",
+		"object.count post 0", "object.count post 0",
+		"object.count salary 0", "object.count salary 1",
+		"object.count unrecorded 0", "object.count unrecorded 0",
+		"object.count vote 0", "object.count vote 1",
+		"object.get author 2", "object.get salary 1", "object.get vote 1",
+	}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Error(diff)
 	}

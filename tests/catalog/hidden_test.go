@@ -53,6 +53,8 @@ type twin struct {
 	answers []answer
 	// readerFor, unless nil, returns the caller that replaces the reader for an operation.
 	readerFor func(operation string) string
+	// answered, unless nil, is called after each answer.
+	answered func(operation string)
 }
 
 // twins plays the sections of testdata/hidden.txt in two stores.
@@ -100,6 +102,9 @@ func (w *twin) section(name string) (steps []step) {
 
 func (w *twin) record(name, input, text string, refused bool) {
 	w.answers = append(w.answers, answer{name, input, text, refused})
+	if w.answered != nil {
+		w.answered(name)
+	}
 }
 
 // ask makes a call and records its answer. It follows the cursor of a list.

@@ -25,6 +25,12 @@ una scope.project {"id":"$scp","object_id":"$obj"} prj=id`)
 // publicReads are the operations that public access allows without a credential.
 var publicReads = []string{"access.check", "file.get", "file.list", "object.count", "object.get", "object.list"}
 
+// readsWithCredential are the other queries whose answers depend on public access. object.export only warns.
+var readsWithCredential = []string{"access.actions", "object.export", "object.render", "template.render"}
+
+// onlyPublic is a part of the refusal of a command on a public object.
+const onlyPublic = "only public access"
+
 // TestVisitorsGetOnlyPublicReads calls every operation without a credential, with each ID of a tenant that has a public scope.
 func TestVisitorsGetOnlyPublicReads(t *testing.T) {
 	t.Parallel()
@@ -57,7 +63,8 @@ func TestVisitorsGetOnlyPublicReads(t *testing.T) {
 	}
 }
 
-// TestStrangersGetOnlyPublicReads is the same walk for a user. Every other operation must answer as it does for unknown IDs.
+// TestStrangersGetOnlyPublicReads is the same walk for a user. Every other operation must answer as it does for
+// unknown IDs, or give public access as the reason for its refusal.
 func TestStrangersGetOnlyPublicReads(t *testing.T) {
 	t.Parallel()
 	w := publicTenant(t, func(p *scenarioStore) op.Runner { return p.runner("otto") })
@@ -70,20 +77,26 @@ func TestStrangersGetOnlyPublicReads(t *testing.T) {
 			others = append(others, o)
 		}
 	}
+
 	for _, o := range append(queries, others...) {
 		followsEvents := o.Noun == "event" && o.Kind != op.KindCommand
 		if w.exempt(o) || slices.Contains(publicReads, o.Name) || followsEvents {
 			continue
 		}
-		if o.Name == "object.render" { // it only calls object.list
+		if slices.Contains(readsWithCredential, o.Name) {
 			continue
 		}
 		if o.Name == "access.explain" || o.Name == "invitation.accept" { // the latter is open to callers that know the ID
 			continue
 		}
 		for _, in := range w.inputs(o) {
-			w.compare(o, in, "")
+			if o.Kind != op.KindCommand || !strings.Contains(w.call(o, in, ""), onlyPublic) {
+				w.compare(o, in, "")
+			} else if !strings.Contains(in, w.foreign["obj"]) {
+				t.Errorf("%s %s reveals a public object that its input does not name", o.Name, in)
+			}
 		}
 	}
+
 	w.call(objects.List.Operation, `{}`, "")
 }

@@ -39,6 +39,8 @@ type export struct {
 	runner      op.Runner
 	progress    *terminal.Bar
 	totals      exportTotals
+	// warning comes from the first page.
+	warning string
 }
 
 // exportTotals are the output of weir export.
@@ -108,9 +110,11 @@ func (e *export) run(c *cobra.Command, path string, fields []string, target *rem
 		}
 		e.input.Versions = e.fields.needsFirst()
 	}
+
 	if e.runner, _, err = connect(c.Context(), target, &e.input.ScopeID, &e.input.EnvironmentID); err != nil {
 		return err
 	}
+	defer func() { printWarning(c, e.warning) }()
 	if path == "-" {
 		return e.write(c.Context(), c.OutOrStdout(), "")
 	}
@@ -134,12 +138,13 @@ func (e *export) run(c *cobra.Command, path string, fields []string, target *rem
 	if err != nil {
 		return local.Unwritable(path, err)
 	}
+
 	t := e.totals
 	if table && (t.Erased > 0 || t.Redacted > 0 && !e.withID) {
 		c.PrintErrf("warning: CSV cannot mark that %d versions have fields hidden from you and %d are erased; to edit and import them, export with --with-id\n", t.Redacted, t.Erased)
 	}
-	if t.Objects == 0 && e.input.ScopeID != "" {
-		c.PrintErrln("note: an export with --scope-id needs a membership, also in a public scope; for your own objects, use --owned-only without it")
+	if t.Objects == 0 && e.input.ScopeID != "" && e.warning == "" {
+		c.PrintErrln("note: an export with --scope-id needs a membership; for your own objects, use --owned-only without it")
 	}
 	counts := fmt.Sprintf("%d objects, %d versions", t.Objects, t.Versions)
 	if e.files != "" {
@@ -152,6 +157,7 @@ func (e *export) run(c *cobra.Command, path string, fields []string, target *rem
 type page struct {
 	Items      []json.RawMessage `json:"items"`
 	NextCursor string            `json:"next_cursor"`
+	Warning    string            `json:"warning"`
 	revision   uint64
 }
 
@@ -163,10 +169,13 @@ func (e *export) write(ctx context.Context, out io.Writer, tableDir string) erro
 		return err
 	}
 	e.totals.Revision = first.revision
+	e.warning = first.Warning
+
 	w, err := e.writer(ctx, out, tableDir)
 	if err != nil {
 		return err
 	}
+
 	group, ctx := errgroup.WithContext(ctx)
 	pages := make(chan page, 2)
 	group.Go(func() (err error) {

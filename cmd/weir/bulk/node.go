@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/weir-store/weir/client"
+	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/cmd/weir/verbs"
 	"github.com/weir-store/weir/core/objects/portable"
@@ -51,13 +51,32 @@ func printParts(c *cobra.Command, runner op.Runner, call *op.Call) error {
 		return err
 	}
 	in.Limit = cmp.Or(in.Limit, op.MaxLimit)
-	for part, err := range client.Pages(c.Context(), runner, portable.Render, in) {
-		if err == nil {
-			_, err = io.WriteString(c.OutOrStdout(), part.Text)
-		}
+
+	for first := true; first || in.Cursor != ""; first = false {
+		page, err := portable.Render.Call(c.Context(), runner, in)
 		if err != nil {
 			return err
 		}
+
+		if first {
+			printWarning(c, page.Warning)
+		}
+
+		for _, part := range page.Items {
+			if _, err := io.WriteString(c.OutOrStdout(), part.Text); err != nil {
+				return err
+			}
+		}
+
+		in.Cursor = string(page.NextCursor)
 	}
+
 	return nil
+}
+
+// printWarning prints the warning of a page, unless it is empty.
+func printWarning(c *cobra.Command, text string) {
+	if text != "" {
+		c.PrintErrln("warning:", output.Clean(text))
+	}
 }

@@ -154,6 +154,14 @@ func AreStrict(v state.View, scope urn.ID, types ...string) bool {
 	return mode == Strict || cluster.Scopes > 0 && inStrictScope(v, scope)
 }
 
+// HasPolicies reports whether a policy was ever set. Without one, no ordinary read is strict.
+func HasPolicies(v state.View) bool { return policies.Has(v, policyKey(ofCluster)) }
+
+// ListsAreStrict implements objects.Wiring.ListsAreStrict.
+func ListsAreStrict(v *op.View, typ string) bool {
+	return Mode(v.Now, &v.Caller, &op.Record{TargetType: typ, PublicIn: v.PublicIn}, &op.Decision{}) == Strict
+}
+
 // parentMode returns the mode for the type of the object whose files were read.
 func parentMode(v state.View, r *op.Record) string {
 	file := r.TargetID
@@ -192,10 +200,7 @@ func belongs(v state.View, principal urn.ID) bool {
 // HasScopePolicies reports whether a policy was set for any scope. Mode then needs a decision with
 // all reasons.
 func HasScopePolicies(v state.View) bool {
-	if !policies.Has(v, policyKey(ofCluster)) {
-		return false
-	}
-	return scopePolicies(v).Exists()
+	return HasPolicies(v) && scopePolicies(v).Exists()
 }
 
 func scopePolicies(v state.View) *state.Rows[Policy] {

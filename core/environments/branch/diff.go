@@ -118,6 +118,7 @@ func (r *review) add(id urn.ID, p proposal) (err error) {
 	}
 	item := Change{ID: id, Type: h.Type, Change: p.change(), State: p.state(false), Authors: authorsOf(v, h), Size: p.size(v)}
 	r.read += item.Size
+
 	proposes := true
 	if p.original == nil {
 		item.Comparison, err = h.CompareNew(v)
@@ -130,9 +131,13 @@ func (r *review) add(id urn.ID, p proposal) (err error) {
 	switch {
 	case fault.Is(err, fault.Erased):
 		return nil
-	case err != nil || !proposes:
+	case err != nil:
 		return err
+	case !proposes:
+		h.AuditTested(v)
+		return nil
 	}
+
 	if h.Deletes {
 		item.Cascades = new(references.Preview{}.Cascades(v, id))
 		item.State = p.state(*item.Cascades)
@@ -179,6 +184,9 @@ func filesOf(v *op.View, parent *objects.Header) (files []objects.Object, more b
 
 func (r *review) recordReads() {
 	objects.RecordReads(r.v, r.items, func(c *Change) (urn.ID, string) { return c.ID, c.Type })
+	for i := range r.items {
+		objects.RecordReads(r.v, r.items[i].Files, func(o *objects.Object) (urn.ID, string) { return o.ID, o.Type })
+	}
 }
 
 var exampleBranch = environments.Example.ID.AsBranch()

@@ -105,6 +105,7 @@ var Merge = op.NewCommand(Ops, op.Spec[MergeInput, Merged]{
 	NeedsBasis: func(v *op.View, in any) bool {
 		return objects.SealingOf(v).On || slices.ContainsFunc(in.(MergeInput).Items, func(item Item) bool { return objects.Checked(v, item.ID) })
 	},
+	Options: []op.Option{op.WithTested(testedByMerge)},
 }, func(tx *op.Tx, in MergeInput) (none Merged, _ error) {
 	e, err := environments.FindOpen(tx, ActionMerge, in.ID)
 	if err == nil {
@@ -125,3 +126,14 @@ var Merge = op.NewCommand(Ops, op.Spec[MergeInput, Merged]{
 	}
 	return out, nil
 })
+
+// testedByMerge returns the objects that a merge has compared without changing them.
+func testedByMerge(_ MergeInput, out Merged) (tested []op.Target) {
+	for _, item := range out.Items {
+		if out.DryRun || item.Result == Unchanged {
+			tested = append(tested, op.Object(item.ID))
+		}
+	}
+
+	return tested
+}

@@ -137,15 +137,20 @@ func shownParent(v *op.View, id urn.ID) (*objects.Header, error) {
 
 // find returns the active file with a key and the generation of the key, if the caller can read the file.
 func find(v *op.View, parent urn.ID, key string) (h *objects.Header, generation uint64, err error) {
-	if _, err := shownParent(v, parent); err != nil {
+	shown, err := shownParent(v, parent)
+	if err != nil {
 		return nil, 0, err
 	}
+
 	s, err := lookUp(v, parent, key)
 	if err != nil {
 		return nil, 0, err
 	}
+
 	if s.file == nil || !v.Decide("read", op.Read, op.Object(s.file.ID)).Allowed {
+		shown.AuditTestedFiles(v)
 		return nil, 0, op.NotFound()
 	}
+
 	return s.file, s.Generation, nil
 }

@@ -53,6 +53,7 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, File]{
 	Versioned:  true,
 	Normalize:  (*UpdateInput).normalize,
 	NeedsBasis: always,
+	Options:    []op.Option{op.WithTested(updatedFile)},
 }, func(tx *op.Tx, in UpdateInput) (File, error) {
 	s, err := askExisting(tx, in.ID, input(tx, in.Path))
 	if err != nil {
@@ -90,6 +91,9 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, File]{
 	err = file.PatchFile(tx, data, input(tx, in.Metadata))
 	return s.show(tx.View(), objects.Recipient{}), err
 })
+
+// updatedFile returns the file of an update, whose reply has its data also if nothing has changed.
+func updatedFile(_ UpdateInput, out File) []op.Target { return []op.Target{op.Object(out.ID)} }
 
 func always(*op.View, any) bool { return true }
 

@@ -85,7 +85,9 @@ var Export = op.NewQuery(objects.Ops, op.Spec[ExportInput, op.Page[ExportedVersi
 		return page, err
 	}
 	if in.Cursor == "" {
-		return exportPage(v, &in, position{revision: v.Revision()})
+		page, err = exportPage(v, &in, position{revision: v.Revision()})
+		page.Warning = in.list().PublicWarning(v, in.ids()...)
+		return page, err
 	}
 	at, ok := parsePosition(in.Cursor)
 	if !ok || at.revision == 0 || at.revision > v.Now.Revision() {
@@ -153,12 +155,18 @@ func exportPage(v *op.View, in *ExportInput, at position) (op.Page[ExportedVersi
 	return op.NewPage(items, at.cursor()), nil
 }
 
+// list returns the list of the exported objects.
+func (in *ExportInput) list() *objects.ListInput {
+	return &objects.ListInput{Type: in.Type, OwnedOnly: in.OwnedOnly, Include: in.Include, Where: in.Where}
+}
+
 // selected returns the next objects of the export, and the ID after which it continues; empty at its end.
 func (in *ExportInput) selected(v *op.View, after urn.ID) (headers []*objects.Header, last urn.ID, _ error) {
-	list := objects.ListInput{Type: in.Type, OwnedOnly: in.OwnedOnly, Include: in.Include, Where: in.Where}
+	list := in.list()
 	if !in.Indexed() || in.IDs != "" {
-		return objects.Matching(v, list, after, in.Size(), in.ids()...)
+		return objects.Matching(v, *list, after, in.Size(), in.ids()...)
 	}
+
 	// The cost of this walk depends only on the size of the page, and it leaves the cache of queries alone.
 	g := list.VisibleTo(v)
 	g.After = after
@@ -172,6 +180,7 @@ func (in *ExportInput) selected(v *op.View, after urn.ID) (headers []*objects.He
 			}
 		}
 	}
+
 	if walk.More() {
 		last = walk.Last()
 	}

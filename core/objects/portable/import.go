@@ -93,8 +93,12 @@ var Import = op.NewCommand(Ops, op.Spec[ImportInput, ImportOutput]{
 	Example: ImportInput{Items: []ImportItem{{Type: "note", Data: op.JSON(`{"title":"draft"}`)}}},
 	Result:  ImportOutput{Items: []ImportResult{{Status: Created, ID: sample.Object}}},
 	Undo:    op.Reversible("rollback.create with the ID of the request"),
-	Options: []op.Option{op.SeparateItems, op.WithScopeOfNew(func(in ImportInput) urn.ID { return in.ScopeID })},
-	Alone:   true, // undone items do not count towards the size of a command, so nothing would bound a batch
+	Options: []op.Option{
+		op.SeparateItems,
+		op.WithScopeOfNew(func(in ImportInput) urn.ID { return in.ScopeID }),
+		op.WithTested(testedByImport),
+	},
+	Alone: true, // undone items do not count towards the size of a command, so nothing would bound a batch
 	Explain: func(out *ImportOutput) {
 		for _, r := range out.Items {
 			if r.HookReason != nil {
@@ -120,3 +124,34 @@ var Import = op.NewCommand(Ops, op.Spec[ImportInput, ImportOutput]{
 		})
 	},
 }, runImport)
+
+// testedByImport returns the stored objects on which the results of items without a change depend. A result without
+// an ID does not identify its item, so each item that has not changed an object counts, by its ID or else by its type.
+func testedByImport(in ImportInput, out ImportOutput) (tested []op.Target) {
+	changed := map[urn.ID]bool{}
+	var failed, searched bool
+	for _, r := range out.Items {
+		switch {
+		case r.Error != nil:
+			failed = true
+			searched = searched || in.Key != "" || r.Error.Code == string(fault.AlreadyExists)
+		case r.ID == "":
+			searched = true
+		case out.DryRun || r.Status == Unchanged:
+			tested = append(tested, op.Object(r.ID))
+		default:
+			changed[r.ID] = true
+		}
+	}
+
+	for _, item := range in.Items {
+		switch {
+		case item.ID == "" && searched:
+			tested = append(tested, op.NewObject(item.Type))
+		case item.ID != "" && failed && !changed[item.ID]:
+			tested = append(tested, op.Object(item.ID))
+		}
+	}
+
+	return tested
+}

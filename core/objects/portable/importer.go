@@ -177,7 +177,7 @@ func (m *importer) create(item ImportItem) (ImportResult, error) {
 
 func (m *importer) replace(item ImportItem) (ImportResult, error) {
 	if err := m.mayUpdate(item.ID); err != nil {
-		return ImportResult{}, err
+		return ImportResult{}, m.tx.View().ExplainToPublic(err, op.Object(item.ID))
 	}
 	if h, ok := objects.Find(m.tx, item.ID); ok && h.Type != item.Type {
 		return ImportResult{}, fault.Invalid("/type", "is not the type of the object, which cannot change")

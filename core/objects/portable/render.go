@@ -37,7 +37,9 @@ var Render = op.NewComposite(Ops, op.Spec[RenderInput, op.Page[FilePart]]{
 	Name:    "render",
 	Summary: "List objects as the parts of a CSV or JSON file, as of one revision.",
 	Doc: "Each page has one part, and the texts of all pages in their order are the file. CSV has the form of weir export --fields. " +
-		"The node calls object.list with your credential, so a key needs that permission scope too. All pages have the data of the first page's revision.",
+		"The node calls object.list with your credential, so a key needs that permission scope too. " +
+		"All pages have the data of the first page's revision, except for a list that needs public access: " +
+		"each of its pages has the newest data.",
 	Route:   "GET /v1/objects/render",
 	Access:  op.Anyone("list"),
 	Faults:  []fault.Code{fault.ValidationFailed, fault.InvalidCursor, fault.LimitExceeded, fault.NotFound},

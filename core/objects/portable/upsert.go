@@ -59,7 +59,10 @@ var Upsert = op.NewCommand(Ops, op.Spec[UpsertInput, Upserted]{
 	Undo:       op.Reversible("rollback.create with the ID of the request"),
 	Validate:   func(in *UpsertInput) *fault.Fault { return objects.ValidateShare(in.ScopeID, in.Level, "") },
 	NeedsBasis: func(*op.View, any) bool { return true },
-	Options:    []op.Option{op.WithScopeOfNew(func(in UpsertInput) urn.ID { return in.ScopeID })},
+	Options: []op.Option{
+		op.WithScopeOfNew(func(in UpsertInput) urn.ID { return in.ScopeID }),
+		op.TestsContent,
+	},
 }, upsert)
 
 func upsert(tx *op.Tx, in UpsertInput) (Upserted, error) {

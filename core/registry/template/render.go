@@ -23,11 +23,17 @@ type RenderInput struct {
 	Overrides op.JSON `json:"overrides,omitempty" op:"max=256KiB" doc:"a JSON merge patch (RFC 7396): null removes a field, objects are merged, and all other values replace the template's"`
 }
 
+func (in RenderInput) target() op.Target { return op.Object(in.ID) }
+
+// publicRead returns the object also for an input with a version, by which a caller names the newest one that it has
+// reviewed.
+func (in RenderInput) publicRead() op.PublicRead { return op.PublicObject(in.ID) }
+
 // Rendered is the input that a template yields.
 type Rendered struct {
 	Data      op.JSON `json:"data" doc:"the data of the version, with the overrides"`
 	Version   uint64  `json:"version" doc:"number of the version"`
-	CreatedBy urn.ID  `json:"created_by" doc:"the principal that wrote the version"`
+	CreatedBy urn.ID  `json:"created_by" doc:"the principal that wrote the version; with only public access, the one that created the object"`
 	Foreign   bool    `json:"foreign,omitempty" doc:"true if another principal wrote the version or a change that it still contains, or if the history is too long to rule that out"`
 }
 
@@ -38,7 +44,7 @@ var Render = op.NewQuery(Ops, op.Spec[RenderInput, Rendered]{
 	Doc: "There are no variables or expressions. A command runs this input with your rights, so if foreign is true, review the data and request that " +
 		"version from then on. Callers from whom a rule hides fields of the object are refused.",
 	Route:   "POST /v1/templates/{id}/render",
-	Access:  op.May("read", op.Read, func(in RenderInput) op.Target { return op.Object(in.ID) }),
+	Access:  op.PubliclyWithCredential(op.May("read", op.Read, RenderInput.target), RenderInput.publicRead),
 	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied, fault.DependencyUnavailable},
 	Example: RenderInput{ID: sample.Object, Overrides: op.JSON(`{"data":{"amount":12}}`)},
 	Result:  Rendered{Data: op.JSON(`{"data":{"amount":12,"currency":"EUR"},"type":"invoice"}`), Version: 1, CreatedBy: "alice"},
@@ -51,12 +57,23 @@ var Render = op.NewQuery(Ops, op.Spec[RenderInput, Rendered]{
 		return Rendered{}, err
 	}
 	op.EndProbe(v)
+
+	onlyPublic := v.PublicIn != "" && !v.WithPublicIn("").Decide("read", op.Read, in.target()).Allowed
+	if onlyPublic && in.Version != 0 && in.Version != h.Version {
+		return Rendered{}, op.NotFound()
+	}
+
 	x, data, ok := load(v, h, cmp.Or(in.Version, h.Version))
 	if !ok {
 		return Rendered{}, op.NotFound()
 	}
 	v.AuditContentRead(h.ReadRecord())
-	out := Rendered{Version: h.NumberOf(x), CreatedBy: x.CreatedBy, Foreign: isForeign(v, h, x, data)}
+
+	out := Rendered{Version: h.NumberOf(x), CreatedBy: x.CreatedBy, Foreign: onlyPublic || isForeign(v, h, x, data)}
+	if onlyPublic { // the public does not learn the authors of later versions
+		out.CreatedBy = h.CreatedBy
+	}
+
 	if len(in.Overrides) > 0 {
 		overrides, f := canon.Parse(in.Overrides)
 		if f != nil {

@@ -44,6 +44,7 @@ var Adopt = op.NewCommand(Ops, op.Spec[AdoptInput, op.Page[ObjectOutcome]]{
 	Undo:     op.Final("the organization of an object never changes"),
 	Explain:  explainOutcomes,
 	Validate: func(in *AdoptInput) *fault.Fault { return in.validate() },
+	Options:  []op.Option{op.WithTested(testedByAdoption)},
 }, func(tx *op.Tx, in AdoptInput) (op.Page[ObjectOutcome], error) {
 	none := op.Page[ObjectOutcome]{}
 	h, ok := find(tx, in.ID)
@@ -240,4 +241,15 @@ func (a *adoption) checkShares(object urn.ID) *fault.Fault {
 func orgOf(v state.View, scope urn.ID) urn.ID {
 	org, _ := tenancy.OrgOf(v, scope)
 	return org
+}
+
+// testedByAdoption returns the objects that were not adopted, perhaps because of a contract or a unique value.
+func testedByAdoption(in AdoptInput, out op.Page[ObjectOutcome]) (tested []op.Target) {
+	for _, item := range out.Items {
+		if in.ScopeID != "" && !item.Changed {
+			tested = append(tested, op.Object(item.ObjectID))
+		}
+	}
+
+	return tested
 }

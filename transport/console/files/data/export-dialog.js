@@ -2,7 +2,7 @@
 import { pages } from "../pages.js";
 import { announce, button, fill, h, note, save } from "../ui/dom.js";
 import { field, form, select } from "../ui/form.js";
-import { count, number } from "../ui/text.js";
+import { count, number, sentence } from "../ui/text.js";
 import { localDay } from "../ui/zone.js";
 import { param } from "../url.js";
 import { callOptions } from "./view.js";
@@ -27,6 +27,7 @@ async function readParts(input, options, progress) {
   const load = pages("object.render", { ...input, limit: 200 }, options);
   let page = await pages("object.render", { ...input, limit: 200, count: "exact" }, options)("");
   const total = page.total ?? 0;
+  const { warning } = page;
   progress.max = total || 1;
   for (;;) {
     for (const { text, objects, redacted } of page.items) {
@@ -40,7 +41,7 @@ async function readParts(input, options, progress) {
     if (Math.max(total, file.objects) > maxObjects) throw tooLarge(count(maxObjects, "object"));
     if (file.bytes > maxMebibytes * 2 ** 20) throw tooLarge(`${maxMebibytes} MiB`);
     progress.value = file.objects;
-    if (!page.next_cursor) return { ...file, missing: total - file.objects };
+    if (!page.next_cursor) return { ...file, warning, missing: total - file.objects };
     page = await load(page.next_cursor);
   }
 }
@@ -76,6 +77,7 @@ export function exportForm(view, withNames, dialog, signal) {
       file.redacted > 0 && h("p", { class: "warning" },
         `${count(file.redacted, "row has", "rows have")} values that are hidden from you or erased. The file has masks or gaps in their place.`),
       file.missing > 0 && h("p", { class: "warning" }, `The file lacks ${count(file.missing, "object")} that you can no longer read.`),
+      file.warning && h("p", { class: "warning" }, sentence(file.warning)),
       file.offersOmitted && h("p", { class: "warning" }, "Some objects that are only offered to you are missing. Accept the offers to export them."),
       h("div", { class: "row" }, done));
     done.focus();

@@ -89,7 +89,7 @@ export default async function object(screen) {
   const parts = {
     Data: () => (o?.data ? [hiddenPaths(o.redacted), dataView(o, screen.signal, branch)] : empty(whyNoData(o, unreadable))),
     Files: withFiles && (() => files(screen, upload?.start)),
-    Versions: readable && (() => versions(screen, o)),
+    Versions: readable && rights.has("object.versions") && (() => versions(screen, o)),
     Access: () => access(screen, o?.parent_id ?? id, rights),
     History: () => [
       !rights.has("temporal.history") && !rights.has("audit.entries")
