@@ -94,7 +94,8 @@ func NewWiring() Wiring {
 	return Wiring{
 		Op: op.Wiring{
 			Authorizer: access.Authorizer{}, CheckAgent: access.CheckAgent, DecideInBranch: access.DecideInBranch,
-			OrgOfScope: tenancy.OrgOfScope, Commands: commandCallbacks(), Examiners: guards.Examiners(),
+			OrgOfScope: tenancy.OrgOfScope, InFrozenOrg: tenancy.InFrozenOrg,
+			Commands: commandCallbacks(), Examiners: guards.Examiners(),
 		},
 		Objects:    objectCallbacks(),
 		References: references.Wiring{Holds: lifecycle.HeldBy},

@@ -102,30 +102,38 @@ func CheckDraft(tx *op.Tx, c *objects.Mutation) error {
 	if err := v.RequireLevel("read", op.Read, op.Object(original.ID)); err != nil {
 		return err
 	}
+
 	if original.OrgID != scope.ParentID {
 		return fault.New(fault.OrgMismatch, "%s", otherOrg)
 	}
-	if f := cmp.Or(scope.CheckOpen(), tenancy.CheckAllOpen(tx, scope.ParentID)); f != nil {
+
+	if f := cmp.Or(scope.CheckWritable(), tenancy.CheckAllWritable(tx, scope.ParentID)); f != nil {
 		return f
 	}
+
 	j := newEvaluator(tx, principal, tx.Caller.AgentOf(principal.ID), tx.Time(), draft.EnvironmentID())
 	r := op.Request{
 		Principal: principal.ID, Agent: j.agent, Action: "update", Need: op.Write, Time: j.at, Environment: j.environment,
 		Brief: true, Blocks: true, Effect: c.Path != change.Request,
 	}
+
 	if draft.Deletes && !c.Before.Deletes {
 		r.Action = "delete"
 	}
+
 	if err := j.requireInBranch(r, draft); err != nil {
 		return err
 	}
+
 	if err := j.requireOnOriginal(r, original); err != nil {
 		return err
 	}
+
 	if mask := v.MaskFor(r.Action, c.Before.ID); mask != nil { // the original, until the draft is stored
 		f := fault.New(fault.PermissionDenied, "%s", partlyRead).With("redacted", mask.Paths())
 		return &op.AccessDenied{Fault: f, Action: r.Action, Target: op.Object(original.ID), Decision: op.Decision{Visible: true}}
 	}
+
 	return nil
 }
 

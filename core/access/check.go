@@ -2,13 +2,16 @@ package access
 
 import (
 	"cmp"
+	"slices"
 	"strconv"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules"
 	"github.com/weir-store/weir/core/sample"
+	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -124,11 +127,31 @@ func answer(v *op.View, in Question, closed bool) (Verdict, error) {
 		d.Allowed = d.DeniedBy == ""
 	}
 
+	if d.Allowed && in.isRefusedAsFrozen(v) {
+		d.Allowed = false
+	}
+
 	if other {
 		traceCheck(v, r.Principal, in, d)
 	}
 
 	return verdict(d), nil
+}
+
+// scopeChanges are the actions on a scope whose calls a frozen organization refuses. For the removal of a member, the
+// action is revoke.
+var scopeChanges = []string{
+	"write", "update", "share", "projection", "membership_change", "scope_create", "scope_modify", "rule_change",
+}
+
+// isRefusedAsFrozen reports whether the pipeline would refuse the action on a scope after the access decision. For an
+// object, that decision includes the freeze.
+func (q *Question) isRefusedAsFrozen(v *op.View) bool {
+	if !slices.Contains(scopeChanges, q.Action) || !tenancy.InFrozenOrg(v, op.Scope(q.ScopeID)) {
+		return false
+	}
+
+	return feature.FreezeStage.Enabled(v.View)
 }
 
 func (q Question) publicRead() op.PublicRead {

@@ -76,7 +76,7 @@ func (Authorizer) OrgOfHome(v *op.View, home urn.ID) (urn.ID, error) {
 	if err != nil {
 		return "", err
 	}
-	if f := cmp.Or(scope.CheckOpen(), tenancy.CheckAllOpen(v.Now, scope.ParentID)); f != nil {
+	if f := cmp.Or(scope.CheckWritable(), tenancy.CheckAllWritable(v.Now, scope.ParentID)); f != nil {
 		return "", f
 	}
 	return scope.ParentID, nil

@@ -73,13 +73,15 @@ func (Authorizer) OrgOfNew(v state.View, principal, named urn.ID, at state.Time)
 			return "", op.NotFound()
 		}
 	}
+
 	switch {
 	case ok:
-		return org.ID, org.CheckOpen()
+		return org.ID, org.CheckWritable()
 	case system.LimitsOf(v).RequireOrg:
 		const detail = "the cluster requires an organization for this; send its id in the header Weir-Org"
 		return "", fault.New(fault.TenantContextMissing, "%s", detail).At(fault.Item{Header: "Weir-Org", Code: "required", Detail: detail})
 	}
+
 	return "", nil
 }
 

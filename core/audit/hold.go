@@ -168,6 +168,7 @@ var Place = op.NewCommand(Holds, op.Spec[PlaceInput, Hold]{
 		}
 		return nil
 	},
+	Frozen: op.ByOperator,
 }, func(tx *op.Tx, in PlaceInput) (Hold, error) {
 	h := Hold{
 		Name: in.Name, Reason: in.Reason, TargetID: in.TargetID, ActorID: in.ActorID, ScopeID: in.ScopeID,
@@ -246,6 +247,7 @@ var Release = op.NewCommand(Holds, op.Spec[ReleaseInput, Hold]{
 	Example: ReleaseInput{Name: "case-17"},
 	Result:  exampleHold,
 	Undo:    op.Final(fault.Reason("what was dropped since would not come back; place it again", "data that was removed after the release cannot be restored; place a new hold")),
+	Frozen:  op.ByOperator,
 }, func(tx *op.Tx, in ReleaseInput) (Hold, error) {
 	h, ok := holdRows.Find(tx, in.Name)
 	if !ok {

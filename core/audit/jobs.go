@@ -61,6 +61,13 @@ func JobRecord(action string, jobs []JobChange) op.Record {
 		Action: action, Entity: EntityJob, TargetID: common.ID, ScopeID: common.ScopeID, Body: &op.Body{Text: encoded(op.Marshal(jobList{jobs}))},
 		Metadata: []fault.Member{{Name: "jobs", Value: int64(len(jobs))}},
 	}
+
+	for i := range jobs {
+		if org := jobs[i].OrgID; org != common.OrgID && !slices.Contains(r.OrgIDs, org) {
+			r.OrgIDs = append(r.OrgIDs, org)
+		}
+	}
+
 	for _, f := range common.facts() {
 		r.Metadata = append(r.Metadata, fault.Member{Name: f.Name, Value: f.Text})
 		if f.IsNumber {

@@ -121,6 +121,7 @@ var VerifyFactor = op.NewCommand(mfa.Ops, op.Spec[ChallengeInput, ChallengeResul
 		}
 		return wrongCode().With("attempts_left", *out.Left)
 	})},
+	Frozen: op.LogsIn,
 }, func(tx *op.Tx, in ChallengeInput) (ChallengeResult, error) {
 	s, x, f := openChallenge(tx, &in, tx.Time())
 	if f != nil {

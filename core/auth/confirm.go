@@ -229,6 +229,7 @@ var RemoveOf = op.NewCommand(mfa.Ops, op.Spec[RemoveOfInput, op.Nothing]{
 	Faults:  []fault.Code{fault.NotFound},
 	Example: RemoveOfInput{ID: sample.User},
 	Undo:    op.Final(fault.Reason("a secret that others may know does not come back; the user adds another", "the secret of a removed factor may be known to others; the user must add a new factor")),
+	Frozen:  op.ByOperator,
 }, func(tx *op.Tx, in RemoveOfInput) (op.Nothing, error) {
 	if _, ok := identity.Find(tx, in.ID); !ok {
 		return op.Nothing{}, op.NotFound()

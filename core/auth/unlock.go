@@ -26,6 +26,7 @@ var Unlock = op.NewCommand(Ops, op.Spec[UnlockInput, op.Nothing]{
 	Faults:  []fault.Code{fault.NotFound},
 	Example: UnlockInput{ID: sample.User},
 	Undo:    op.Final(fault.Reason("wrong passwords lock the user again", "further wrong passwords lock the account again")),
+	Frozen:  op.ByOperator,
 }, func(tx *op.Tx, in UnlockInput) (op.Nothing, error) {
 	if _, ok := identity.Find(tx, in.ID); !ok {
 		return op.Nothing{}, op.NotFound()

@@ -98,6 +98,7 @@ var Reject = op.NewCommand(Ops, op.Spec[RejectInput, Connector]{
 	Result:  exampleIn(Rejected),
 	Undo:    Stated,
 	Relief:  true,
+	Frozen:  op.EndsAccess,
 }, func(tx *op.Tx, in RejectInput) (Connector, error) {
 	c, err := FindManaged(tx.View(), "reject", in.ID)
 	switch {

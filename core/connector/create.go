@@ -45,11 +45,13 @@ func checkRoom(v state.View, now state.Time, id urn.ID) (*tenancy.Header, *fault
 	if !ok || org.Kind != tenancy.KindOrg {
 		return nil, op.NotFound()
 	}
+
 	open := Open(v)
 	var own []*Row
 	if growth.Restricted(v, now, org.OwnerID) {
 		own = slices.DeleteFunc(slices.Clone(open), func(c *Row) bool { return growth.Creator(v, c.OrgID) != org.OwnerID })
 	}
+
 	switch {
 	case countLive(own) >= maxConnectors/selfRegisteredPart, len(own) >= maxOpen/selfRegisteredPart:
 		return nil, fault.New(fault.LimitExceeded, "the organizations of a self-registered user can have at most %d connectors, and %d in 30 days; reject or revoke one, or try again later",
@@ -59,7 +61,8 @@ func checkRoom(v state.View, now state.Time, id urn.ID) (*tenancy.Header, *fault
 	case len(open) >= maxOpen:
 		return nil, fault.New(fault.LimitExceeded, "a cluster can have at most %d connectors that were in use in the last 30 days; try again later", maxOpen)
 	}
-	f := org.CheckOpen()
+
+	f := org.CheckOpen(v)
 	return org, f
 }
 

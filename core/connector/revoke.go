@@ -25,6 +25,7 @@ var Revoke = op.NewCommand(Ops, op.Spec[Input, Connector]{
 	Result:  exampleIn(Revoked),
 	Undo:    op.Final("a revocation is final; pair again"),
 	Relief:  true,
+	Frozen:  op.EndsAccess,
 }, func(tx *op.Tx, in Input) (Connector, error) {
 	c, err := findStoppable(tx, "revoke", in.ID)
 	switch {

@@ -22,6 +22,7 @@ var Suspend = op.NewCommand(Ops, op.Spec[Input, Connector]{
 	Result:  exampleIn(Suspended),
 	Undo:    op.Final("the partner keeps the statement; use connector.resume"),
 	Relief:  true,
+	Frozen:  op.EndsAccess,
 }, func(tx *op.Tx, in Input) (Connector, error) {
 	c, err := findStoppable(tx, "suspend", in.ID)
 	if err != nil {
@@ -78,6 +79,7 @@ var Resume = op.NewCommand(Ops, op.Spec[ResumeInput, Connector]{
 	if err != nil {
 		return Connector{}, err
 	}
+
 	org, _ := tenancy.Find(tx, c.OrgID)
 	switch {
 	case c.State == Active:
@@ -87,19 +89,22 @@ var Resume = op.NewCommand(Ops, op.Spec[ResumeInput, Connector]{
 	case c.Ended() || c.SuspendedBy.Local == "":
 		return Connector{}, c.inactive("both sides must approve it first")
 	case org.Suspended:
-		return Connector{}, org.CheckOpen()
+		return Connector{}, org.CheckWritable()
 	}
+
 	if in.Key != "" {
 		// Imports under the old key count as missing, so the partner sends them again.
 		objects.DestroyContentKey(tx, c.KeyRef)
 		c.KeyRef = string(tx.NewID(urn.PrefixConnector))
 		objects.PutImportKey(tx, c.KeyRef, c.OrgID, in.Key)
 	}
+
 	restored := c.SuspendedBy.Local == wire.ReasonRestored
 	resume(tx, c, wire.ReasonOperator)
 	if restored {
 		c.AskToCompare(tx) // a later restriction may be lost
 	}
+
 	return reply(tx, c), nil
 })
 

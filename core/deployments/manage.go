@@ -162,6 +162,7 @@ var ArchiveTarget = op.NewCommand(Targets, op.Spec[TargetInput, Target]{
 	Route:  "POST /v1/targets/{id}/archive",
 	Access: targets.Stopped("archive", fault.TargetBusy), Undo: op.Reversible("a rollback"), Relief: true,
 	Example: exampleTargetInput, Result: exampleTarget,
+	Frozen: op.EndsEffect,
 }, func(tx *op.Tx, in TargetInput) (Target, error) {
 	t, _, err := targets.FindStoppable(tx.View(), "archive", in.ID)
 	if err != nil {

@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -131,10 +132,13 @@ func startQueued(tx *op.Tx, target string) error {
 	if !ok {
 		return nil
 	}
+
 	p := progressOf(tx, t.ID)
-	if open := targets.CheckOpen(tx, t) == nil; !open || p.RunningID != "" {
+	open := targets.CheckOpen(tx, t) == nil && tenancy.CheckAllWritable(tx, t.OrgID) == nil
+	if !open || p.RunningID != "" {
 		return nil
 	}
+
 	for _, id := range slices.Backward(p.PendingIDs) {
 		state.Charge(tx, 2*state.RecordWork)
 		d := mustFind(tx, id)
@@ -151,5 +155,6 @@ func startQueued(tx *op.Tx, target string) error {
 			Metadata: []fault.Member{{Name: "blocked_by", Value: blocked.names[0]}},
 		})
 	}
+
 	return nil
 }

@@ -115,6 +115,7 @@ var Cancel = op.NewCommand(Ops, op.Spec[Input, Deployment]{
 	Doc:    "A pending one becomes cancelled. A running one becomes failed, its worker is asked to stop, and the target is dirty.",
 	Access: op.Anyone(ActionCancel).InHandler(deployers, fault.NotFound, fault.PermissionDenied, fault.InvalidTransition),
 	Undo:   op.Final(isFinal), Relief: true, Example: Input{example.ID}, Result: exampleCancelled(),
+	Frozen: op.EndsEffect,
 }, func(tx *op.Tx, in Input) (none Deployment, _ error) {
 	d, err := findOwn(tx.View(), ActionCancel, in.ID)
 	if err == nil {

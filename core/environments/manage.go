@@ -2,6 +2,7 @@ package environments
 
 import (
 	"cmp"
+	"reflect"
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/feature"
@@ -41,6 +42,7 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Environment]{
 	Access: store.Changed("update").Delegable(), Faults: []fault.Code{fault.VersionConflict, fault.PayloadTooLarge}, Versioned: true,
 	Example: UpdateInput{Input: Input{Example.ID}, Keep: new(true)}, Result: Example, Undo: op.Reversible("environment.update"),
 	Validate: func(in *UpdateInput) *fault.Fault { return checkKeep(in.Keep != nil && *in.Keep, in.ExpiresAt) },
+	Frozen:   op.Only(op.EndsAccess, "if it only suspends the environment", onlySuspends),
 }, func(tx *op.Tx, in UpdateInput) (Environment, error) {
 	e, err := store.Change(tx, "update", in.ID, func(e *Environment) error {
 		status := cmp.Or(in.Status, e.Status)
@@ -58,6 +60,10 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Environment]{
 	})
 	return e.shown(), err
 })
+
+func onlySuspends(_ *op.Tx, in UpdateInput) bool {
+	return reflect.DeepEqual(in, UpdateInput{Input: in.Input, Status: Suspended})
+}
 
 func checkKeep(keep bool, expiresAt state.Time) *fault.Fault {
 	if keep && expiresAt != 0 {
@@ -95,6 +101,7 @@ var Discard = op.NewCommand(Ops, op.Spec[DiscardInput, Environment]{
 		InHandler("the administrators of its scope, and the owners of its organization, but not their agents", fault.NotFound, fault.PermissionDenied),
 	Relief: true, Undo: op.Reversible("a rollback of the audit entry"),
 	Example: DiscardInput{Input: Input{Example.ID}, Reason: "done"}, Result: Example,
+	Frozen: op.EndsAccess,
 }, func(tx *op.Tx, in DiscardInput) (Environment, error) {
 	e, overseen, err := findDiscardable(tx, in.ID)
 	if err != nil {

@@ -83,6 +83,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Erasure]{
 			}
 		})
 	},
+	Frozen: op.ByOperator,
 }, create)
 
 func create(tx *op.Tx, in CreateInput) (none Erasure, _ error) {

@@ -198,6 +198,7 @@ var Cancel = op.NewCommand(Ops, op.Spec[IDInput, Erasure]{
 	Result:  example,
 	Undo:    op.Final(fault.Reason("erasure-request-again", "request the erasure again")),
 	Relief:  true,
+	Frozen:  op.ByOperator,
 }, func(tx *op.Tx, in IDInput) (Erasure, error) {
 	e, err := find(tx.View(), "cancel", in.ID)
 	switch {

@@ -81,8 +81,8 @@ var Emit = op.NewCommand(Ops, op.Spec[EmitInput, Event]{
 // CheckOpen returns a fault if an existing scope or its organization accepts nothing new.
 func CheckOpen(v state.View, id urn.ID) *fault.Fault {
 	scope, _ := tenancy.Find(v, id)
-	if above, _ := tenancy.OrgOf(v, id); above != "" && scope.CheckOpen() == nil {
+	if above, _ := tenancy.OrgOf(v, id); above != "" && scope.CheckOpen(v) == nil {
 		scope, _ = tenancy.Find(v, above)
 	}
-	return scope.CheckOpen()
+	return scope.CheckOpen(v)
 }

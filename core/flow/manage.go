@@ -80,4 +80,5 @@ var Archive = op.NewCommand(Pipelines, op.Spec[Input, Pipeline]{
 	Doc:    "An archived pipeline refuses moves, and its stages pass no channel and no gate.",
 	Access: pipelines.Managed("archive"), Undo: op.Reversible("a rollback"), Relief: true,
 	Example: Input{examplePipeline.ID}, Result: examplePipeline,
+	Frozen: op.EndsEffect,
 }, func(tx *op.Tx, in Input) (Pipeline, error) { return pipelines.Archive(tx, in.ID) })

@@ -151,3 +151,7 @@ func revertChannels(tx *op.Tx, l, was *ChannelList) error {
 	l.replace(tx, was.Channels)
 	return nil
 }
+
+var _ = op.Declare(Pipelines, op.Freezing{Entity: EntityStage, Code: fault.PreconditionFailed})
+
+var _ = op.Declare(Channels, op.Freezing{Entity: entityChannel, Code: fault.PreconditionFailed})

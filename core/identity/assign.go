@@ -96,6 +96,7 @@ var GiveRole = op.NewCommand(Ops, op.Spec[GiveRoleInput, Entitlement]{
 	Example: GiveRoleInput{ID: "alice", Name: "auditor", Reason: "the audit of this year"},
 	Result:  exampleEntitlement,
 	Undo:    op.Reversible("principal.revoke_role"),
+	Frozen:  op.ByOperator,
 }, func(tx *op.Tx, in GiveRoleInput) (Entitlement, error) {
 	p, r, err := findAssignable(tx, "update", in.ID, in.Name)
 	if err == nil {
@@ -180,6 +181,7 @@ var RevokeRole = op.NewCommand(Ops, op.Spec[RevokeRoleInput, op.Nothing]{
 	Example: RevokeRoleInput{ID: "alice", Name: "auditor", Reason: "the audit is over"},
 	Undo:    op.Reversible("principal.give_role"),
 	Relief:  true,
+	Frozen:  op.ByOperator,
 }, func(tx *op.Tx, in RevokeRoleInput) (op.Nothing, error) {
 	p, _, err := findAssignable(tx, "revoke", in.ID, in.Name)
 	if err != nil {

@@ -135,3 +135,8 @@ func (p *Principal) equals(q *Principal) bool {
 	return p.DisplayName == q.DisplayName && p.Lifecycle == q.Lifecycle &&
 		slices.Equal(p.Permissions, q.Permissions) && slices.Equal(p.Assigned, q.Assigned) && bytes.Equal(p.Metadata, q.Metadata)
 }
+
+var _ = op.Declare(Ops, op.Freezing{
+	Entity: op.EntityPrincipal,
+	Allows: func(tx *op.Tx, _, after *op.EntityState) bool { return after.Ended || tx.Caller.Holds(op.Administer) },
+})

@@ -37,6 +37,7 @@ var Suspend = op.NewCommand(Ops, op.Spec[LifecycleInput, Principal]{
 	Undo:      op.Reversible("principal.resume"),
 	Relief:    true,
 	Versioned: true,
+	Frozen:    op.EndsAccess,
 }, func(tx *op.Tx, in LifecycleInput) (Principal, error) { return move(tx, in, Suspended, Active) })
 
 // Disable suspends a principal like Suspend, for operations of other packages.
@@ -61,6 +62,7 @@ var Resume = op.NewCommand(Ops, op.Spec[LifecycleInput, Principal]{
 	Result:    exampleIn(Active),
 	Undo:      op.Reversible("principal.suspend"),
 	Versioned: true,
+	Frozen:    op.ByOperator.ForHolders(op.Administer),
 }, func(tx *op.Tx, in LifecycleInput) (Principal, error) { return move(tx, in, Active, Suspended) })
 
 // ArchiveInput selects a principal, and new owners for its scopes and organizations.
@@ -119,6 +121,7 @@ var Archive = op.NewCommand(Ops, op.Spec[ArchiveInput, Principal]{
 		return nil
 	},
 	Versioned: true,
+	Frozen:    op.Only(op.EndsAccess.ForHolders(op.Administer), "without `objects_to`", onlyArchives),
 }, func(tx *op.Tx, in ArchiveInput) (Principal, error) {
 	succeeded := in.TransferTo != "" || in.ObjectsTo != "" || len(in.Successors) > 0
 	if succeeded && !Manages(tx, "lifecycle_change", in.ID) { // the successors get their rights permanently
@@ -188,3 +191,5 @@ func exampleIn(lifecycle string) Principal {
 	p.Lifecycle, p.Version = lifecycle, 2
 	return p
 }
+
+func onlyArchives(_ *op.Tx, in ArchiveInput) bool { return in.ObjectsTo == "" }

@@ -27,6 +27,7 @@ var Permit = op.NewCommand(Ops, op.Spec[PermitInput, Principal]{
 	Example: PermitInput{ID: "alice", Permission: op.ReadAudit},
 	Result:  Example,
 	Undo:    op.Reversible("principal.forbid"),
+	Frozen:  op.ByOperator,
 }, func(tx *op.Tx, in PermitInput) (Principal, error) {
 	p, ok := Find(tx, in.ID)
 	if !ok {
@@ -70,6 +71,7 @@ var Forbid = op.NewCommand(Ops, op.Spec[ForbidInput, op.Nothing]{
 	Example: ForbidInput{ID: "alice", Permission: op.ReadAudit},
 	Undo:    op.Reversible("principal.permit"),
 	Relief:  true,
+	Frozen:  op.ByOperator,
 }, func(tx *op.Tx, in ForbidInput) (op.Nothing, error) {
 	p, ok := Find(tx, in.ID)
 	if !ok {

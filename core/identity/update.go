@@ -27,6 +27,7 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Principal]{
 	Result:    Example,
 	Undo:      op.Reversible("principal.update with the values before"),
 	Versioned: true,
+	Frozen:    op.ByOperator.ForHolders(op.Administer),
 }, Amend)
 
 // Amend is the handler of Update, for operations of other packages.

@@ -60,3 +60,5 @@ func revert(tx *op.Tx, id urn.ID, past state.View) error {
 	p.put(tx)
 	return nil
 }
+
+var _ = op.Declare(Ops, op.Freezing{Entity: Entity, Code: fault.PreconditionFailed})

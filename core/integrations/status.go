@@ -56,6 +56,7 @@ var Suspend = op.NewCommand(Ops, op.Spec[Input, Plugin]{
 	Name: "suspend", Since: feature.Plugins, Summary: "Stop the hooks of a plugin; its events wait until it is activated.",
 	Route:  "POST /v1/plugins/{id}/suspend",
 	Access: byStoppers(ActionSuspend, fault.InvalidTransition), Example: Input{Example.ID}, Result: Example, Undo: op.Reversible("plugin.activate"), Relief: true,
+	Frozen: op.EndsEffect,
 }, func(tx *op.Tx, in Input) (none Plugin, _ error) {
 	p, err := findStoppable(tx.View(), ActionSuspend, in.ID)
 	if err != nil {
@@ -76,7 +77,8 @@ var Uninstall = op.NewCommand(Ops, op.Spec[Input, Plugin]{
 	Route:  "POST /v1/plugins/{id}/uninstall",
 	Doc:    "Its module is destroyed, its principal is archived, and its runs and waiting events are discarded.",
 	Access: byStoppers(ActionUninstall), Example: Input{Example.ID}, Result: Example, Relief: true,
-	Undo: op.Final(fault.Reason("plugin-uninstalled", "the module is destroyed; install the plugin again")),
+	Undo:   op.Final(fault.Reason("plugin-uninstalled", "the module is destroyed; install the plugin again")),
+	Frozen: op.EndsEffect,
 }, func(tx *op.Tx, in Input) (none Plugin, _ error) {
 	p, err := findStoppable(tx.View(), ActionUninstall, in.ID)
 	if err != nil {

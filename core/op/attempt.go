@@ -7,10 +7,10 @@ import (
 )
 
 // Attempt calls part. If part returns an error, its writes and records are undone and the error is
-// returned.
+// returned. A change of a frozen organization is such an error, so the items of a command fail separately.
 func (tx *Tx) Attempt(part func() error) error {
 	n, later, identified := len(tx.records), len(tx.afterHandler), tx.identified
-	err := tx.Tx.Attempt(part)
+	err := tx.Tx.Attempt(func() error { return tx.runUnlessFrozen(part) })
 	if err == nil {
 		return nil
 	}
@@ -28,7 +28,7 @@ var errDryRun = errors.New("op: dry run")
 // AttemptOrPreview is Attempt. In a dry run, it also undoes a part that succeeds.
 func (tx *Tx) AttemptOrPreview(dryRun bool, part func() error) error {
 	err := tx.Attempt(func() error {
-		if err := part(); err != nil || !dryRun {
+		if err := tx.runUnlessFrozen(part); err != nil || !dryRun {
 			return err
 		}
 		return errDryRun

@@ -155,6 +155,10 @@ func (tx *Tx) AskLater(q Question, describe func(r *Rehearsal) (item any, err er
 }
 
 func (tx *Tx) ask(q Question, content bool, compute func(r *Rehearsal) ([]byte, error)) ([]byte, error) {
+	if tx.freeze.named { // so that no plugin is asked about a change that cannot happen
+		return nil, FrozenError()
+	}
+
 	i, known := tx.Basis.search(q)
 	if !known {
 		a, ok := tx.Rehearsal.answer(q, content, compute)

@@ -196,6 +196,7 @@ type Tx struct {
 	afterHandler []func() error
 	// exceeded are the soft quotas that the command exceeds.
 	exceeded []Excess
+	freeze   freezeState
 	// Masks pays for the masks that no budget of work limits.
 	Masks MaskBudget
 }
@@ -254,6 +255,8 @@ type Record struct {
 	Items uint64
 	// IDs are the objects whose content a list returned.
 	IDs []urn.ID
+	// OrgIDs are the organizations of the changed entities, if Body lists several. They are not stored.
+	OrgIDs []urn.ID
 	// Related marks the read of objects that the access decision of the call is not about: an included object, or a subquery.
 	Related bool
 	// PublicIn is View.PublicIn of an ordinary read. It selects read policies, and is not stored.

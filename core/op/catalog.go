@@ -19,6 +19,7 @@ type Catalog struct {
 	byName    map[string]*Operation
 	entities  []*Entity
 	deadlines []Deadline
+	freezing  []Freezing
 	wiring    *state.Wiring
 }
 
@@ -29,6 +30,7 @@ func NewCatalog(sets ...*Set) *Catalog {
 	for _, s := range sets {
 		c.addEntities(s)
 		c.addDeadlines(s)
+		c.addFreezing(s)
 		for _, o := range s.operations {
 			if c.byName[o.Name] != nil {
 				panic(fmt.Sprintf("op: %s is declared at %s and again", o.Name, o.Source()))

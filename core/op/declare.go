@@ -76,6 +76,9 @@ type Spec[In, Out any] struct {
 	// Versioned commands support If-Match. Relief commands are accepted even if the disk is full,
 	// during maintenance and beyond rate limits.
 	Versioned, Relief bool
+	// Frozen declares that the command can change a frozen organization. Without it, the pipeline refuses that.
+	// Internal commands need none.
+	Frozen Exemption
 	// Growth marks an internal command that is rejected if the disk is full, because it stores data of others.
 	Growth bool
 	// Cost is the number of rate limit units per call; 0 means 1, and Free means none.
@@ -149,6 +152,7 @@ type Operation struct {
 	Status           int
 	Faults           []fault.Code
 	Undo             Undo
+	Frozen           Exemption
 	Versioned        bool
 	// Input and Output describe the types.
 	Input, Output *Shape
@@ -237,6 +241,8 @@ type Operation struct {
 	// disclosure is set by WithDisclosure.
 	disclosure *disclosure
 	probing    probing
+	// changes is set by Changes.
+	changes func(v *View, in any) Target
 }
 
 // Classes of operations with separate rate limits.
@@ -425,6 +431,7 @@ func declare(set *Set, kind Kind, typed typedSpec) *Operation {
 		Prepares: s.Prepare != nil, Secret: s.Assemble != nil, Screen: s.Screen, spec: s, typed: typed,
 	}
 
+	o.Frozen = s.Frozen
 	for _, option := range s.Options {
 		option(o)
 	}
@@ -463,6 +470,8 @@ func checkDeclaration(o *Operation) {
 		panic("op: " + o.Name + " has no access rule")
 	case slices.ContainsFunc(o.rule.inputs, func(t reflect.Type) bool { return t != o.Input.typ }):
 		panic("op: " + o.Name + ": the functions of its access rule must take " + o.Input.typ.String())
+	case o.Frozen.input != nil && o.Frozen.input != o.Input.typ:
+		panic("op: " + o.Name + ": the condition of its exemption must take " + o.Input.typ.String())
 	case o.Kind == KindCommand && o.Open && o.Screen == nil, o.Kind != KindCommand && o.Screen != nil:
 		panic("op: " + o.Name + ": open commands must have a Screen function, and queries must not have one")
 	case o.Public && (o.Kind != KindQuery || o.Open):

@@ -77,8 +77,10 @@ func decodeOutput(o *Operation, raw JSON) (reflect.Value, error) {
 }
 
 // Execute runs the handler of a command, then the functions that it scheduled with AfterHandler,
-// then the callbacks of the command.
-func Execute(o *Operation, tx *Tx, in any) (any, error) {
+// then the callbacks of the command. It refuses a command that changes a frozen organization.
+func Execute(o *Operation, tx *Tx, in any) (any, error) { return executeUnlessFrozen(o, tx, in) }
+
+func execute(o *Operation, tx *Tx, in any) (any, error) {
 	if tx.selectOrg(o, in) {
 		defer func() { tx.Trace.OrgID = "" }() // the next operation of a batch selects its own
 	}

@@ -107,6 +107,10 @@ func (p *Prober) Allows(o *Operation, id urn.ID) (bool, error) {
 
 func (p *Prober) try(tx *Tx, o *Operation, id urn.ID) bool {
 	if id != "" && !o.probing.fitsField(id) {
+		if isRefusedAsFrozen(tx, o, probeInput(o, ""), id) {
+			return false
+		}
+
 		return isAuthorizedForSome(tx, o) && o.probing.otherCheck(tx, id) == nil
 	}
 
@@ -117,7 +121,7 @@ func (p *Prober) try(tx *Tx, o *Operation, id urn.ID) bool {
 	}
 
 	switch {
-	case !Authorize(o, *v, in).Allowed:
+	case !Authorize(o, *v, in).Allowed, isRefusedAsFrozen(tx, o, in, id):
 		return false
 	case id == "":
 		return !isDeniedWithoutRecord(tx, o, in)
@@ -130,6 +134,20 @@ func (p *Prober) try(tx *Tx, o *Operation, id urn.ID) bool {
 		return !refuses(err)
 	}
 	return true
+}
+
+// isRefusedAsFrozen reports whether the stage for frozen organizations would refuse a command on a record. A probe ends
+// before the handler has added an audit record.
+func isRefusedAsFrozen(tx *Tx, o *Operation, in any, id urn.ID) bool {
+	if o.Kind != KindCommand || tx.isExempt(o, in) {
+		return false
+	}
+
+	if o.changes != nil {
+		return tx.isFrozen(tx.placeOfInput(o, in))
+	}
+
+	return tx.isFrozen(tx.placeOfID(id))
 }
 
 // isAuthorizedForSome is Authorize for a call whose target is not known.

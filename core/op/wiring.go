@@ -16,6 +16,8 @@ type Wiring struct {
 	DecideInBranch func(v *View, isCommand bool, use BranchUse, target Target) *Decision
 	// OrgOfScope returns the organization that a scope selects for the new objects of a principal, or an empty ID.
 	OrgOfScope func(v state.View, scope, principal urn.ID, at state.Time) urn.ID
+	// InFrozenOrg reports whether a scope or an object belongs to a frozen organization.
+	InFrozenOrg func(v state.View, place Target) bool
 	// Commands run after the handlers of their commands, in this order.
 	Commands []Callback
 	// Examiners compute the findings of commands, on the node that receives them.

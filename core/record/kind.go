@@ -134,6 +134,7 @@ func Declare[R any](set *op.Set, k Kind[R]) *Store[R] {
 	}}
 	s.declareTable()
 	op.NewEntity(set, op.Entity{Name: k.Entity, Since: k.Since, Prefixes: []string{k.Prefix}, Load: s.load, Redact: s.redact, Rights: s.rights, Revert: s.revert})
+	op.Declare(set, s.freezing())
 	kinds = append(kinds, s.Info)
 	return s
 }

@@ -29,6 +29,16 @@ func (s *Store[R]) load(v state.View, id urn.ID) (op.EntityState, bool) {
 	return op.EntityState{Type: s.Entity, ScopeID: f.ScopeID, OrgID: f.OrgID, Version: *f.Version, Ended: f.archived(), State: s.kind.stateOf(r), Content: s.kind.content(r)}, true
 }
 
+// freezing lets a rollback only archive a record of a frozen organization.
+func (k *Info) freezing() op.Freezing {
+	f := op.Freezing{Entity: k.Entity, Allows: op.IfEnded}
+	if k.Released == nil {
+		f.Code = fault.PreconditionFailed
+	}
+
+	return f
+}
+
 func (s *Store[R]) redact(v *op.View, id urn.ID, past any) any {
 	if s.kind.Redact == nil {
 		return past

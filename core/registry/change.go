@@ -58,6 +58,7 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Entry]{
 		}
 		return checkTags(*in.Tags)
 	},
+	Frozen: op.ByOperator.ForHolders(op.Administer),
 }, func(tx *op.Tx, in UpdateInput) (Entry, error) {
 	e, err := findManaged(tx, "update", in.ID)
 	if err != nil {
@@ -108,6 +109,7 @@ var Transition = op.NewCommand(Ops, op.Spec[TransitionInput, Entry]{
 	Result:    moved(Deprecated),
 	Undo:      op.Reversible("a rollback of the entry"),
 	Versioned: true,
+	Frozen:    op.ByOperator.ForHolders(op.Administer),
 }, func(tx *op.Tx, in TransitionInput) (Entry, error) {
 	return move(tx, "lifecycle_change", in.ID, in.Lifecycle)
 })
@@ -124,6 +126,7 @@ var Archive = op.NewCommand(Ops, op.Spec[EntryInput, Entry]{
 	Undo:      op.Reversible("a rollback of the entry"),
 	Relief:    true,
 	Versioned: true,
+	Frozen:    op.ByOperator.ForHolders(op.Administer),
 }, func(tx *op.Tx, in EntryInput) (Entry, error) { return move(tx, "unregister", in.ID, Archived) })
 
 func move(tx *op.Tx, action string, id urn.ID, to string) (Entry, error) {

@@ -85,3 +85,13 @@ func revertStatus(tx *op.Tx, _ urn.ID, past state.View) error {
 	is.to(tx, was.Frozen)
 	return nil
 }
+
+// An entry belongs to the organization of the record that it names.
+var _ = op.Declare(Ops, op.Freezing{
+	Entity: EntityEntry,
+	Place: func(v state.View, id urn.ID) op.Target {
+		e := state.OrZero(Find(v, id))
+		return op.Target{Entity: e.TargetEntity, ID: e.TargetID}
+	},
+	Allows: op.IfAdministrator,
+})

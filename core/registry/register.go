@@ -44,6 +44,7 @@ var RegisterEntry = op.NewCommand(Ops, op.Spec[RegisterInput, Entry]{
 		}
 		return urn.URN{Kind: in.Kind, Namespace: in.Namespace, Name: in.Name, Version: int(in.Version)}.Check()
 	},
+	Frozen: op.ByOperator,
 }, func(tx *op.Tx, in RegisterInput) (Entry, error) {
 	if err := checkPredefined(tx, in.Kind); err != nil {
 		return Entry{}, err

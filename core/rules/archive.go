@@ -24,6 +24,7 @@ var Archive = op.NewCommand(Ops, op.Spec[RuleInput, Rule]{
 	Example: RuleInput{ID: exampleID},
 	Result:  example,
 	Undo:    op.Reversible("a rollback, which also restores its bindings"),
+	Frozen:  op.ByOperator.ForHolders(op.Administer),
 }, func(tx *op.Tx, in RuleInput) (Rule, error) {
 	r, err := findEndable(tx, in.ID, "lifecycle_change")
 	if err != nil || r.Lifecycle == Archived {

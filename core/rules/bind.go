@@ -40,6 +40,7 @@ var Bind = op.NewCommand(Ops, op.Spec[BindInput, Binding]{
 	Options:  []op.Option{op.WithCheck(checkBindable), op.Rationed},
 	Validate: func(in *BindInput) *fault.Fault { return target{in.TargetType, in.TargetID}.check() },
 	Explain:  func(out *Binding) { out.Warning = objects.WildcardWarning(out.TargetID) },
+	Frozen:   op.ByOperator.ForHolders(op.Administer),
 }, bind)
 
 func bind(tx *op.Tx, in BindInput) (Binding, error) {

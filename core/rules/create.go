@@ -69,6 +69,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Rule]{
 		}
 		return "", prepareConditions(env, &in.Conditions, func(*op.View) string { return in.Type })
 	},
+	Frozen: op.ByOperator.ForHolders(op.Administer),
 }, func(tx *op.Tx, in CreateInput) (Rule, error) {
 	content, f := compose(in.Type, in.Effect, in.Priority, in.Conditions, tx.FeatureLevel())
 	if f == nil {

@@ -116,3 +116,18 @@ func (r *row) checkChangeEffect(tx *op.Tx) error {
 	}
 	return tx.View().CheckEffect("rule_change", op.None, right.Target)
 }
+
+// A rule and its bindings belong to the organization of its home. The rules of the cluster have none.
+var (
+	_ = op.Declare(Ops, op.Freezing{Entity: Entity, Place: homeOfRule, Allows: op.IfAdministrator})
+	_ = op.Declare(Ops, op.Freezing{Entity: EntityBinding, Place: homeOfBinding, Allows: op.IfAdministrator})
+)
+
+func homeOfRule(v state.View, id urn.ID) op.Target {
+	right, _ := state.OrZero(find(v, id)).homeRight()
+	return right.Target
+}
+
+func homeOfBinding(v state.View, id urn.ID) op.Target {
+	return homeOfRule(v, state.OrZero(findBinding(v, id)).RuleID)
+}

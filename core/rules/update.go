@@ -42,6 +42,7 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Rule]{
 			return "" // apply rejects the call and adds an audit entry
 		})
 	},
+	Frozen: op.ByOperator.ForHolders(op.Administer),
 }, func(tx *op.Tx, in UpdateInput) (Rule, error) {
 	r, err := findManaged(tx, in.ID, "rule_change")
 	if err != nil {

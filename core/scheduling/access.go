@@ -16,7 +16,7 @@ func (s *Row) obstacle(v *op.View) string {
 	if origin := s.origin(0); !job.MayRun(v, &origin) {
 		return SkipAccessRevoked
 	}
-	if tenancy.CheckAllOpen(v.Now, s.ScopeID, s.OrgID) != nil {
+	if tenancy.CheckAllWritable(v.Now, s.ScopeID, s.OrgID) != nil {
 		return SkipScopeFrozen
 	}
 	return ""

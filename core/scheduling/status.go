@@ -21,6 +21,7 @@ var Archive = op.NewCommand(Ops, op.Spec[Input, Schedule]{
 	Result:  exampleWith(Archived),
 	Undo:    op.Reversible("a rollback"),
 	Relief:  true,
+	Frozen:  op.EndsEffect,
 }, func(tx *op.Tx, in Input) (Schedule, error) {
 	return move(tx, "archive", in.ID, Archived, nil)
 })
@@ -36,6 +37,7 @@ var Pause = op.NewCommand(Ops, op.Spec[Input, Schedule]{
 	Result:  exampleWith(Paused),
 	Undo:    op.Reversible("schedule.resume"),
 	Relief:  true,
+	Frozen:  op.EndsEffect,
 }, func(tx *op.Tx, in Input) (Schedule, error) { return move(tx, "pause", in.ID, Paused, nil) })
 
 // ResumeInput is the input of Resume.

@@ -117,7 +117,7 @@ func (s *Row) place(tx *op.Tx) (err error) {
 		return err
 	}
 	scope, _ := tenancy.Find(tx, s.ScopeID)
-	if f := scope.CheckOpen(); f != nil {
+	if f := scope.CheckOpen(tx); f != nil {
 		return f
 	}
 	s.ScopeID = scope.ID

@@ -38,6 +38,7 @@ var Compromise = op.NewCommand(Ops, op.Spec[CompromiseInput, CompromiseOutput]{
 	Result:  CompromiseOutput{exampleVersion(Compromised), exampleReaders},
 	Undo:    op.Final("others may know the value; rotate the secret"),
 	Relief:  true,
+	Frozen:  op.EndsAccess,
 }, func(tx *op.Tx, in CompromiseInput) (CompromiseOutput, error) {
 	s, err := FindManaged(tx.View(), ActionCompromise, in.ID, op.Administer)
 	if err != nil {

@@ -136,6 +136,7 @@ var RevokeRef = op.NewCommand(Ops, op.Spec[RefInput, RevokeOutput]{
 	Result:  RevokeOutput(exampleReaders),
 	Undo:    op.Final("the token may be known to others; grant a new reference"),
 	Relief:  true,
+	Frozen:  op.EndsAccess,
 }, func(tx *op.Tx, in RefInput) (RevokeOutput, error) {
 	v := tx.View()
 	r, ok := reference.Find(tx, in.ID)

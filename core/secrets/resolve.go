@@ -59,6 +59,7 @@ var Resolve = op.NewCommand(Ops, op.Spec[ResolveInput, Value]{
 		}
 		return nil
 	},
+	Frozen: op.Bookkeeping,
 }, func(tx *op.Tx, in ResolveInput) (Value, error) {
 	h := newHolder(tx.View())
 	r, f := in.find(h)

@@ -61,6 +61,7 @@ var Reveal = op.NewCommand(Ops, op.Spec[RevealInput, Value]{
 	Undo:    op.Final("the value is known to the caller; rotate the secret"),
 	Needs:   Needs,
 	Options: []op.Option{Disclosure(ActionRead)},
+	Frozen:  op.Bookkeeping,
 }, func(tx *op.Tx, in RevealInput) (Value, error) {
 	v := tx.View()
 	s, ok := Find(tx, in.ID)

@@ -76,6 +76,7 @@ var Archive = op.NewCommand(Ops, op.Spec[Input, ArchiveOutput]{
 	Result:  ArchiveOutput{exampleAt(1, true), exampleReaders},
 	Undo:    op.Reversible("a rollback, which does not restore its references"),
 	Relief:  true,
+	Frozen:  op.EndsAccess,
 }, func(tx *op.Tx, in Input) (ArchiveOutput, error) {
 	s, err := FindManaged(tx.View(), ActionRevoke, in.ID)
 	if err != nil {

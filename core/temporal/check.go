@@ -28,12 +28,20 @@ func checkRestore(tx *op.Tx, id urn.ID) error {
 	if err := r.checkAgent(); err != nil {
 		return err
 	}
-	if _, err := r.openTarget(); err != nil {
+
+	t, err := r.openTarget()
+	if err != nil {
 		return err
 	}
+
 	if state.IsFinal(tx, id) {
 		return fault.New(fault.Erased, "%s", personal.Final)
 	}
+
+	if !tx.IsRevertible(t.entity, t.id, 0) {
+		return op.FrozenError()
+	}
+
 	return nil
 }
 
@@ -46,6 +54,13 @@ func checkEntryRollback(tx *op.Tx, id urn.ID) error {
 	if len(r.steps)+len(r.followers) == 0 {
 		return op.NothingToRevert(noChange)
 	}
+
+	for _, s := range r.steps {
+		if !tx.IsRevertible(s.entity, s.id, s.base) {
+			return op.FrozenError()
+		}
+	}
+
 	return nil
 }
 

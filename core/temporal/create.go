@@ -135,6 +135,7 @@ var Create = op.NewCommand(Rollbacks, op.Spec[CreateInput, Outcome]{
 	Prepare:  func(env op.Env, in *CreateInput) (string, error) { return "", in.prepare(env) },
 	Explain:  (*Outcome).Explain,
 	Options:  []op.Option{op.OnRecords(checkRollback), op.WithTested(Tested[CreateInput])},
+	Frozen:   op.Reverts,
 }, func(tx *op.Tx, in CreateInput) (Outcome, error) {
 	return execute(tx, request{CreateInput: in})
 })

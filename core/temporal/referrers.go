@@ -256,6 +256,11 @@ func (p *referrerPage) undo(s *step, h *objects.Header) (*reversal, error) {
 	if err := h.UndoCascade(p.tx); err != nil {
 		return nil, err
 	}
+
+	if f := p.tx.CheckRevert(s.entity, s.id, &s.before); f != nil {
+		return nil, f
+	}
+
 	s.after, _ = s.entity.Load(p.tx, s.id)
 	first := len(p.tx.Records())
 	row := p.recordStep(s)

@@ -274,7 +274,12 @@ func (r *rollback) apply(s *step) error {
 				return f
 			}
 		}
-		return revert(r.tx, s.id, past)
+
+		if err := revert(r.tx, s.id, past); err != nil {
+			return err
+		}
+
+		return r.tx.CheckRevert(s.entity, s.id, &s.before).ErrorOrNil()
 	})
 	var moot op.NothingToRevert
 	switch {

@@ -61,6 +61,7 @@ func addMember(tx *op.Tx, in AddInput) (Membership, error) {
 	if !ok {
 		return Membership{}, op.NotFound()
 	}
+
 	if scope.Kind == KindOrg {
 		m, err := scope.Admit(tx, in.PrincipalID, in.Role, in.ExpiresAt)
 		if err != nil {
@@ -68,28 +69,35 @@ func addMember(tx *op.Tx, in AddInput) (Membership, error) {
 		}
 		return m.Shown(tx, tx.Time()), nil
 	}
-	if f := scope.CheckOpen(); f != nil {
+
+	if f := scope.CheckOpen(tx); f != nil {
 		return Membership{}, f
 	}
+
 	op.EndProbe(tx)
 	if in.Role.OnScope() >= op.Admin {
 		if err := tx.RequireLevel("membership_change", op.Own, op.Scope(in.ID)); err != nil {
 			return Membership{}, err
 		}
 	}
+
 	if f := checkPrincipal(tx, scope, in.PrincipalID); f != nil {
 		return Membership{}, f
 	}
+
 	if f := checkGroupRole(tx, in.Role, in.PrincipalID); f != nil {
 		return Membership{}, f
 	}
+
 	if in.ExpiresAt != 0 && in.ExpiresAt <= tx.Time() {
 		return Membership{}, badExpiry("expires_at is in the past; set a later time, or omit it")
 	}
+
 	m := add(tx, scope, in).EffectiveIn(tx, scope, tx.Time())
 	if m.Status == StatusRevoked {
 		return Membership{}, fault.New(fault.PreconditionFailed, "the scope is below an organization that this principal is not a member of; add it to the organization first")
 	}
+
 	return m.Shown(tx, tx.Time()), nil
 }
 

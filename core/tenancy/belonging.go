@@ -30,7 +30,7 @@ func CheckOwnership(v state.View, org, principal urn.ID, at state.Time) *fault.F
 	if !ok {
 		return op.NotFound()
 	}
-	if f := h.CheckOpen(); f != nil {
+	if f := h.CheckOpen(v); f != nil {
 		return f
 	}
 	if !Belongs(v, h, principal, at) {

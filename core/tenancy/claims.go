@@ -19,7 +19,7 @@ func ApplyClaims(tx *op.Tx, org *Header, m *Membership, claimed Role) *Membershi
 	if claimed.exceeds(own) {
 		role, below = claimed, own
 	}
-	if role == m.Role || role.exceeds(m.Role) && org.CheckOpen() != nil {
+	if role == m.Role || (role.exceeds(m.Role) && org.CheckWritable() != nil) {
 		return m
 	}
 	return m.replace(tx, actionMembership, Membership{Role: role, Own: below, ExpiresAt: m.ExpiresAt, Extends: m.Extends})

@@ -63,10 +63,10 @@ func TestRollbackDoesNotResumeTheScopeOfAConnector(t *testing.T) {
 func TestOnlyAnOpenOrganizationGetsTheScopesOfAConnector(t *testing.T) {
 	t.Parallel()
 	s, c := withConnector(t)
-	s.Play(`una org.freeze {"id":"$org"}`)
+	s.Play(`root org.suspend {"id":"$org"}`)
 
 	for id, want := range map[urn.ID]fault.Code{
-		c.OrgID:                        fault.ScopeFrozen,
+		c.OrgID:                        fault.OrgNotActive,
 		c.ID.WithPrefix(urn.PrefixOrg): fault.NotFound,
 	} {
 		c.Change(func(tx *op.Tx) {

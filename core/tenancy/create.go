@@ -83,7 +83,7 @@ func findOpen(tx *op.Tx, id urn.ID) (*Header, *fault.Fault) {
 	if !ok {
 		return nil, op.NotFound()
 	}
-	f := h.CheckOpen()
+	f := h.CheckOpen(tx)
 	return h, f
 }
 

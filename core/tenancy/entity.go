@@ -136,7 +136,7 @@ func (h *Header) checkRevert(tx *op.Tx, was *Header) error {
 			return err
 		}
 	}
-	if !sameSettings(h, was) && h.Frozen && was.Frozen {
+	if !sameSettings(h, was) && h.blocksChanges(tx) && was.Frozen {
 		return frozenError(StatusFrozen)
 	}
 	return nil
@@ -309,7 +309,8 @@ func revertProjection(tx *op.Tx, p, was *Projection) error {
 		}
 		// In a plain scope, an owner can do this while it is frozen. In a frozen organization,
 		// nothing can be shared.
-		if f := scope.CheckOpen(); f != nil && (scope.Kind == KindOrg || tx.RequireLevel("projection", op.Own, op.Scope(p.ScopeID)) != nil) {
+		f := scope.CheckOpen(tx)
+		if f != nil && (scope.Kind == KindOrg || tx.RequireLevel("projection", op.Own, op.Scope(p.ScopeID)) != nil) {
 			return f
 		}
 		if f := checkSameOrg(tx, p.ScopeID, object); f != nil {

@@ -25,6 +25,7 @@ var LeaveScope = op.NewCommand(Ops, op.Spec[ScopeInput, Removed]{
 	Result:  RemoveMember.Result.(Removed),
 	Undo:    op.Reversible("scope.add_member"),
 	Relief:  true,
+	Frozen:  op.EndsAccess,
 }, func(tx *op.Tx, in ScopeInput) (Removed, error) {
 	if err := end(tx, RemoveInput{ID: in.ID, PrincipalID: tx.Caller.ID}, true); err != nil {
 		return Removed{}, err

@@ -20,6 +20,7 @@ var Freeze = op.NewCommand(Ops, op.Spec[ScopeInput, Scope]{
 	Undo:      op.Reversible("scope.unfreeze"),
 	Relief:    true,
 	Versioned: true,
+	Frozen:    op.ChangesState,
 }, func(tx *op.Tx, in ScopeInput) (Scope, error) { return transition(tx, in, (*Header).Freeze) })
 
 // Unfreeze makes a frozen scope active again.
@@ -33,6 +34,7 @@ var Unfreeze = op.NewCommand(Ops, op.Spec[ScopeInput, Scope]{
 	Result:    example,
 	Undo:      op.Reversible("scope.freeze"),
 	Versioned: true,
+	Frozen:    op.Only(op.ChangesState, "for the organization itself", namesOrg),
 }, func(tx *op.Tx, in ScopeInput) (Scope, error) { return transition(tx, in, (*Header).Unfreeze) })
 
 // Archive ends a scope with all its memberships and shares. It stores one flag, by which they
@@ -49,6 +51,7 @@ var Archive = op.NewCommand(Ops, op.Spec[ScopeInput, Scope]{
 	Undo:      op.Reversible("a rollback of the audit entry; not possible for an organization"),
 	Relief:    true,
 	Versioned: true,
+	Frozen:    op.EndsAccess,
 }, func(tx *op.Tx, in ScopeInput) (Scope, error) { return transition(tx, in, (*Header).Archive) })
 
 // transition applies a state transition to a scope.
@@ -87,3 +90,5 @@ func archived() Scope {
 	s.Status, s.Version = StatusArchived, 2
 	return s
 }
+
+func namesOrg(_ *op.Tx, in ScopeInput) bool { return urn.IsValid(in.ID, urn.PrefixOrg) }

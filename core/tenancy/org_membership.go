@@ -40,20 +40,25 @@ func (org *Header) Admit(tx *op.Tx, principal urn.ID, role Role, expires state.T
 	if err != nil {
 		return nil, err
 	}
-	if f := org.CheckOpen(); f != nil {
+
+	if f := org.CheckOpen(tx); f != nil {
 		return nil, f
 	}
+
 	op.EndProbe(tx)
 	if err := actor.checkAssign(org, role); err != nil {
 		return nil, err
 	}
+
 	if expires != 0 && expires <= tx.Time() {
 		return nil, badExpiry("expires_at is in the past; set a later time, or omit it")
 	}
+
 	m, f := offerStay(tx, org, principal, role, expires)
 	if f != nil {
 		return nil, f
 	}
+
 	return m, nil
 }
 
@@ -63,32 +68,41 @@ func (m *Membership) ChangeRole(tx *op.Tx, org *Header, role Role) (*Membership,
 	if m.Status != StatusActive {
 		return nil, m.notActiveError()
 	}
+
 	actor, err := requireManager(tx, org, actionMembership)
 	if err != nil {
 		return nil, err
 	}
-	if f := org.CheckOpen(); f != nil {
+
+	if f := org.CheckOpen(tx); f != nil {
 		return nil, f
 	}
+
 	if err := actor.checkDemote(org, m); err != nil {
 		return nil, err
 	}
+
 	op.EndProbe(tx)
 	if err := actor.checkAssign(org, role); err != nil {
 		return nil, err
 	}
+
 	if role == m.Role {
 		return m, nil
 	}
+
 	if f := checkGroupRole(tx, role, m.PrincipalID); f != nil {
 		return nil, f
 	}
+
 	if f := checkOwnable(role, m.PrincipalID); f != nil {
 		return nil, f
 	}
+
 	if f := checkLastOwner(tx, org, m, tx.Time()); f != nil {
 		return nil, f
 	}
+
 	return m.ReplaceRole(tx, role), nil
 }
 
@@ -128,7 +142,7 @@ func (m *Membership) Reinstate(tx *op.Tx, org *Header) error {
 	if err != nil {
 		return err
 	}
-	if f := org.CheckOpen(); f != nil {
+	if f := org.CheckOpen(tx); f != nil {
 		return f
 	}
 	if err := actor.checkRank(org, m); err != nil {
@@ -195,7 +209,7 @@ func (m *Membership) transferTo(tx *op.Tx, org *Header, successor urn.ID) error 
 	if !ok || target.Status != StatusActive {
 		return fault.New(fault.NotFound, "transfer_to is not an active member of the organization")
 	}
-	if f := org.CheckOpen(); f != nil {
+	if f := org.CheckOpen(tx); f != nil {
 		return f
 	}
 	if target.Role != Owner {
@@ -275,5 +289,5 @@ func (org *Header) checkTransferable(tx *op.Tx) error {
 	if err := asVisible(tx.RequireLevel(actionTransfer, op.Own, op.Scope(org.ID))); err != nil {
 		return err
 	}
-	return org.CheckOpen().ErrorOrNil()
+	return org.CheckOpen(tx).ErrorOrNil()
 }

@@ -96,7 +96,7 @@ func (actor *manager) revertToNone(tx *op.Tx, org *Header, m *Membership) error 
 
 // revertToMember starts a new stay with the earlier role and status.
 func (actor *manager) revertToMember(tx *op.Tx, org *Header, was *Membership) error {
-	if f := org.CheckOpen(); f != nil {
+	if f := org.CheckOpen(tx); f != nil {
 		return f
 	}
 	if err := actor.checkAssign(org, was.Role); err != nil {
@@ -117,14 +117,17 @@ func (actor *manager) revertRole(tx *op.Tx, org *Header, m, was *Membership) err
 	if err := actor.checkRank(org, m); err != nil {
 		return err
 	}
+
 	if err := actor.checkAssign(org, was.Role); err != nil {
 		return err
 	}
+
 	if m.Role != was.Role || was.Status == StatusActive {
-		if f := org.CheckOpen(); f != nil {
+		if f := org.CheckOpen(tx); f != nil {
 			return f
 		}
 	}
+
 	if m.Role != was.Role || was.Status != StatusActive {
 		if err := actor.checkDemote(org, m); err != nil {
 			return err
@@ -133,11 +136,14 @@ func (actor *manager) revertRole(tx *op.Tx, org *Header, m, was *Membership) err
 			return f
 		}
 	}
+
 	if m.Role != was.Role || m.ExpiresAt != was.ExpiresAt || m.Extends != was.Extends {
 		m = m.replace(tx, actionMembership, *was) // the role from claims remains one from claims
 	}
+
 	if m.Status != was.Status {
 		m.setStatus(tx, was.Status)
 	}
+
 	return nil
 }

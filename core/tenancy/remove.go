@@ -37,6 +37,7 @@ var RemoveMember = op.NewCommand(Ops, op.Spec[RemoveInput, Removed]{
 	Result:  Removed{StillBy: []urn.ID{"svc_01890a5d0c1e7000a000000000000042"}},
 	Undo:    op.Reversible("scope.add_member"),
 	Relief:  true,
+	Frozen:  op.EndsAccess,
 }, func(tx *op.Tx, in RemoveInput) (Removed, error) {
 	left := in.PrincipalID == tx.Caller.ID
 	if !left {

@@ -34,7 +34,7 @@ func SucceedDisabled(tx *op.Tx, in session.DisableInput) error {
 		if feature.Leaving.Enabled(tx) {
 			return nil
 		}
-		if f := h.CheckOpen(); f != nil {
+		if f := h.CheckWritable(); f != nil {
 			return f
 		}
 		return tx.CheckRules(actionTransfer, op.Scope(h.ID))

@@ -14,8 +14,9 @@ import (
 
 var orgNotActive = fault.Reason("the organization is %s, so nothing can be added to it or given in it", "the organization is %s, so it accepts no new members, records or grants")
 
-// CheckOpen returns an error if no members, child scopes or shares can be added to the scope.
-func (h *Header) CheckOpen() *fault.Fault {
+// CheckWritable returns an error if no members, child scopes or shares can be added to the scope. It includes the
+// freeze of an organization at every level, for code that decides what to leave out.
+func (h *Header) CheckWritable() *fault.Fault {
 	switch {
 	case h.Kind == KindOrg && !h.Shares():
 		return fault.New(fault.OrgNotActive, orgNotActive, h.Status()).With("status", h.Status())
@@ -25,7 +26,26 @@ func (h *Header) CheckOpen() *fault.Fault {
 	return nil
 }
 
-// CheckOpenWithOrg returns a fault if a scope or its organization is frozen or has ended.
+// CheckAllWritable returns the first error of CheckWritable for scopes and organizations. It ignores unknown IDs.
+func CheckAllWritable(v state.View, ids ...urn.ID) *fault.Fault {
+	for _, id := range ids {
+		if h, ok := Find(v, id); ok && h.CheckWritable() != nil {
+			return h.CheckWritable()
+		}
+	}
+	return nil
+}
+
+// CheckOpen is CheckWritable for a handler, which leaves the freeze of an organization to the stage of the pipeline.
+func (h *Header) CheckOpen(v state.View) *fault.Fault {
+	if h.Frozen && h.Shares() && !h.blocksChanges(v) {
+		return nil
+	}
+
+	return h.CheckWritable()
+}
+
+// CheckOpenWithOrg is CheckAllOpen for a scope and its organization.
 func CheckOpenWithOrg(v state.View, scope urn.ID) *fault.Fault {
 	org, _ := OrgOf(v, scope)
 	return CheckAllOpen(v, scope, org)
@@ -34,8 +54,8 @@ func CheckOpenWithOrg(v state.View, scope urn.ID) *fault.Fault {
 // CheckAllOpen returns the first error of CheckOpen for scopes and organizations. It ignores empty and unknown IDs.
 func CheckAllOpen(v state.View, ids ...urn.ID) *fault.Fault {
 	for _, id := range ids {
-		if h, ok := Find(v, id); ok && h.CheckOpen() != nil {
-			return h.CheckOpen()
+		if h, ok := Find(v, id); ok && h.CheckOpen(v) != nil {
+			return h.CheckOpen(v)
 		}
 	}
 	return nil
@@ -43,11 +63,11 @@ func CheckAllOpen(v state.View, ids ...urn.ID) *fault.Fault {
 
 // checkEditable returns an error if the name and other attributes of the scope cannot be changed.
 // A suspended organization can be edited.
-func (h *Header) checkEditable() *fault.Fault {
+func (h *Header) checkEditable(v state.View) *fault.Fault {
 	switch {
 	case h.Archived:
 		return h.endedError()
-	case h.Frozen:
+	case h.blocksChanges(v):
 		return frozenError(StatusFrozen)
 	}
 	return nil
@@ -67,8 +87,11 @@ func frozenError(status string) *fault.Fault {
 
 // Freeze makes a scope read-only.
 func (h *Header) Freeze(tx *op.Tx) *fault.Fault {
-	if f := h.checkEditable(); f != nil {
-		return f
+	switch {
+	case h.Archived:
+		return h.endedError()
+	case h.Frozen:
+		return frozenError(StatusFrozen)
 	}
 	return h.setFlag(tx, func() { h.Frozen = true })
 }

@@ -28,6 +28,7 @@ var Unproject = op.NewCommand(Ops, op.Spec[UnprojectInput, op.Nothing]{
 	Undo:    op.Reversible("scope.project"),
 	Relief:  true,
 	Options: []op.Option{op.OnRecords(checkSharer, urn.PrefixObject)},
+	Frozen:  op.EndsAccess,
 }, func(tx *op.Tx, in UnprojectInput) (op.Nothing, error) {
 	none := op.Nothing{}
 	owner := checkSharer(tx, in.ObjectID) == nil

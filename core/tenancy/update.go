@@ -34,6 +34,7 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Scope]{
 	Result:    example,
 	Undo:      op.Reversible("scope.update with the previous values"),
 	Versioned: true,
+	Frozen:    op.Only(op.EndsAccess, "if it only narrows public access", narrowsPublic),
 }, func(tx *op.Tx, in UpdateInput) (Scope, error) {
 	h, ok := Find(tx, in.ID)
 	if !ok {
@@ -65,6 +66,11 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Scope]{
 	return h.shown(), nil
 })
 
+func narrowsPublic(tx *op.Tx, in UpdateInput) bool {
+	h, ok := Find(tx, in.ID)
+	return ok && in.onlyNarrows(h)
+}
+
 // onlyNarrows reports whether the update takes public access away, and names nothing else.
 func (in *UpdateInput) onlyNarrows(h *Header) bool {
 	to := in.Public.Or(h.public())
@@ -74,7 +80,7 @@ func (in *UpdateInput) onlyNarrows(h *Header) bool {
 // Amend applies a change to the attributes of a scope if its state permits it and the version
 // matches. If nothing changed, nothing is stored.
 func (h *Header) Amend(tx *op.Tx, version uint64, change func() *fault.Fault) *fault.Fault {
-	if f := h.checkEditable(); f != nil {
+	if f := h.checkEditable(tx); f != nil {
 		return f
 	}
 	return h.amend(tx, version, change)

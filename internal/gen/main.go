@@ -38,6 +38,7 @@ func files(root string) ([]file, error) {
 		{"docs/reference/faults.md", faults()},
 		{"docs/reference/checks.md", checksPage},
 		{"docs/reference/actions.md", actionsPage()},
+		{"docs/reference/freezing.md", freezing(core.Sets())},
 		{erasureGuide, erasurePage},
 		{"docs/reference/settings.md", generated + setting.Reference()},
 		{"deploy/weir.conf.sample", setting.Sample()},

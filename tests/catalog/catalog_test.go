@@ -95,7 +95,7 @@ func documented(t *testing.T, at string, s *op.Shape, seen map[*op.Shape]bool) {
 var pipeline = []fault.Code{
 	fault.APIKeyInvalid, fault.NotFound, fault.PermissionDenied, fault.InsufficientScope, fault.MalformedRequest, fault.ValidationFailed,
 	fault.InvalidID, fault.InvalidFormat, fault.InvalidCursor, fault.IdempotencyInvalid, fault.IdempotencyKeyReused,
-	fault.LimitExceeded, fault.PayloadTooLarge, fault.Internal,
+	fault.LimitExceeded, fault.PayloadTooLarge, fault.Internal, fault.ScopeFrozen,
 }
 
 func declared(t *testing.T, o *op.Operation, err error) {

@@ -21,57 +21,78 @@ func codes(o *op.Operation) []fault.Code {
 		all = append(all, fault.MalformedRequest, fault.HeaderTooLarge, fault.NotAcceptable, fault.Internal, fault.NoLeader, fault.Draining,
 			fault.IndexNotReached, fault.HandlerTimeout)
 	}
+
 	if o.Kind != op.KindLocal || o.Composite {
 		all = append(all, fault.KeyringUnavailable)
 	}
+
 	if o.Kind == op.KindQuery {
 		all = append(all, fault.StateCompacted) // all queries can read the past
 		if id, ok := o.Input.Field("id"); ok && id.Path {
 			all = append(all, fault.Erased) // an erasure removes the history of a record
 		}
 	}
+
 	if o.Kind == op.KindQuery || o.Kind == op.KindCommand && !o.Relief && !o.Entry {
 		all = append(all, fault.Maintenance)
 	}
+
 	if o.Kind == op.KindCommand && !o.Relief {
 		all = append(all, fault.QuotaExceeded, fault.HookRefused, fault.HookFailed, fault.DependencyUnavailable)
 	}
+
+	if o.Kind == op.KindCommand && !o.Frozen.IsUnconditional() {
+		all = append(all, fault.ScopeFrozen)
+	}
+
 	if o.Since > 1 || slices.ContainsFunc(o.Input.Fields, func(f *op.Field) bool { return f.Since > 1 }) {
 		all = append(all, fault.FeatureLevel)
 	}
+
 	if o.Kind == op.KindCommand {
 		all = append(all, fault.SecretLeakDetected)
 	}
+
 	if o.Cost > 0 || o.Rationed {
 		all = append(all, fault.RateLimited)
 	}
+
 	if o.Method != http.MethodGet {
 		all = append(all, bodyCodes()...)
 	}
+
 	if authenticated(o) {
 		all = append(all, callerCodes()...)
 	}
+
 	if slices.ContainsFunc(o.Input.Fields, func(f *op.Field) bool { return f.Path }) {
 		all = append(all, fault.NotFound)
 	}
+
 	if slices.ContainsFunc(o.Input.Fields, func(f *op.Field) bool { return f.Format == "id" }) {
 		all = append(all, fault.InvalidID, fault.InvalidIDType)
 	}
+
 	if slices.ContainsFunc(o.Input.Fields, func(f *op.Field) bool { return len(f.Enum) > 0 }) {
 		all = append(all, fault.ValidationFailed)
 	}
+
 	if (o.Kind == op.KindCommand || o.Kind == op.KindStream) && len(o.Permissions) > 0 {
 		all = append(all, fault.StepUpRequired)
 	}
+
 	if o.Feed != nil {
 		all = append(all, fault.InvalidCursor, fault.Maintenance)
 	}
+
 	if o.Versioned || wire.IsTusPath(o.Path) || o.Download {
 		all = append(all, fault.VersionConflict)
 	}
+
 	if o.Paged {
 		all = append(all, fault.InvalidCursor, fault.LimitExceeded)
 	}
+
 	return all
 }
 

@@ -72,6 +72,7 @@ var Decline = op.NewCommand(Ops, op.Spec[Input, consent.Offer]{
 	Result:  example,
 	Undo:    op.Reversible("the giver makes the offer again"),
 	Relief:  true,
+	Frozen:  op.EndsAccess,
 }, func(tx *op.Tx, in Input) (consent.Offer, error) {
 	s, o, err := findOwn(tx, "revoke", in.ID)
 	if err != nil {

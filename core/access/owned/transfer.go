@@ -32,12 +32,15 @@ func (in TransferInput) NewOwner(tx *op.Tx, r Record) (urn.ID, error) {
 	if !ok {
 		return "", fault.New(fault.PreconditionFailed, "only the records of an organization can be transferred; let the other principal create its own")
 	}
+
 	if err := tx.RequireLevel(ActionTransfer, op.Own, op.Scope(org.ID)); err != nil {
 		return "", err
 	}
-	if f := org.CheckOpen(); f != nil {
+
+	if f := org.CheckOpen(tx); f != nil {
 		return "", f
 	}
+
 	op.EndProbe(tx)
 	switch to := cmp.Or(in.OwnerID, tx.Caller.ID); {
 	case !tenancy.Belongs(tx, org, to, tx.Time()), relation.IsGroup(tx, to), to != tx.Caller.ID && !tenancy.Joined(tx, org.ID, to, tx.Time()):

@@ -245,6 +245,7 @@ var SetPolicy = op.NewCommand(Ops, op.Spec[SetPolicyInput, Policy]{
 		}
 		return nil
 	},
+	Frozen: op.ByOperator,
 }, func(tx *op.Tx, in SetPolicyInput) (Policy, error) {
 	p := Policy{ID: ofCluster, Type: in.Type, ScopeID: in.ScopeID}
 	switch {
@@ -351,3 +352,5 @@ var Policies = op.NewQuery(Ops, op.Spec[PoliciesInput, op.Page[Policy]]{
 })
 
 var examplePolicy = Policy{ID: "type:note", Type: "note", Mode: Strict, ChangedAt: sample.Time, ChangedBy: "alice"}
+
+var _ = op.Declare(Ops, op.Freezing{Entity: EntityPolicy, Allows: op.IfOperator})

@@ -111,6 +111,7 @@ var Require = op.NewCommand(mfa.Ops, op.Spec[RequireInput, Demand]{
 		}
 		return fault.InvalidInput("/principal_id", "one-of", "set org_id or principal_id, not both")
 	},
+	Frozen: op.ByOperator,
 }, func(tx *op.Tx, in RequireInput) (Demand, error) {
 	if in.OrgID != "" {
 		if org, ok := tenancy.Find(tx, in.OrgID); !ok || !org.Shares() {

@@ -41,6 +41,7 @@ var Revoke = op.NewCommand(Ops, op.Spec[RevokeInput, Revocation]{
 	Prepare: func(env op.Env, in *RevokeInput) (string, error) { return "", in.prepare(env) },
 	Screen:  func(v *op.View, in RevokeInput) error { _, err := in.approval(v); return err },
 	Options: []op.Option{op.AcceptsForm},
+	Frozen:  op.EndsAccess,
 }, func(tx *op.Tx, in RevokeInput) (Revocation, error) {
 	a, err := in.approval(tx.View())
 	if err == nil {

@@ -59,6 +59,7 @@ var Token = op.NewCommand(Ops, op.Spec[TokenInput, Granted]{
 	Undo:     op.Final(fault.Reason("oauth-tokens-issued", "the client has received its tokens; revoke its agent")),
 	Alone:    true,
 	Entry:    true,
+	Frozen:   op.LogsIn,
 	Needs:    []op.Service{issuerService, op.ServiceOf[session.Grace]()},
 	Prepare:  func(env op.Env, in *TokenInput) (string, error) { return in.prepare(env) },
 	Screen:   func(v *op.View, in TokenInput) error { _, err := in.approval(v); return err },

@@ -93,6 +93,7 @@ var Finish = op.NewCommand(Ops, op.Spec[FinishInput, auth.LoggedIn]{
 		_, f := in.resolve(v)
 		return f.ErrorOrNil()
 	},
+	Frozen: op.LogsIn,
 }, func(tx *op.Tx, in FinishInput) (auth.LoggedIn, error) {
 	a, f := in.resolve(tx.View())
 	if f != nil {

@@ -126,6 +126,7 @@ var Link = op.NewCommand(Ops, op.Spec[LinkInput, Linked]{
 	Screen: func(v *op.View, in LinkInput) error {
 		return in.checkLink(v).ErrorOrNil()
 	},
+	Frozen: op.LogsIn,
 }, func(tx *op.Tx, in LinkInput) (Linked, error) {
 	if f := in.checkLink(tx.View()); f != nil {
 		return Linked{}, f
@@ -195,6 +196,7 @@ var Unlink = op.NewCommand(Ops, op.Spec[UnlinkInput, op.Nothing]{
 	Faults:  []fault.Code{fault.NotFound, fault.StepUpRequired},
 	Example: UnlinkInput{example.Name},
 	Undo:    op.Final("link the provider again"),
+	Frozen:  op.EndsAccess,
 }, func(tx *op.Tx, in UnlinkInput) (op.Nothing, error) {
 	if f := session.CheckRecent(tx.View(), false); f != nil {
 		return op.Nothing{}, f

@@ -55,6 +55,7 @@ var Logout = op.NewCommand(Ops, op.Spec[LogoutInput, op.Nothing]{
 		}
 		return nil
 	},
+	Frozen: op.EndsAccess,
 }, func(tx *op.Tx, in LogoutInput) (op.Nothing, error) {
 	earlier := len(tx.Records())
 	user, _, ok := linked(tx, in.Subject)

@@ -78,7 +78,7 @@ func (a *login) checkJoin(v *op.View, org *tenancy.Header) *fault.Fault {
 	case !org.CanAssign(v, a.ChangedBy, role):
 		return fault.New(fault.PermissionDenied, "the administrator who configured the identity provider can no longer add members; ask an owner of the organization to configure it again")
 	}
-	return org.CheckOpen()
+	return org.CheckWritable()
 }
 
 // addMember adds the user to the organization of the provider.

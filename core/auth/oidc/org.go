@@ -44,31 +44,39 @@ var SetOf = op.NewCommand(Ops, op.Spec[SetOfInput, Provider]{
 	if !ok {
 		return Provider{}, op.NotFound()
 	}
-	if f := org.CheckOpen(); f != nil {
+
+	if f := org.CheckOpen(tx); f != nil {
 		return Provider{}, f
 	}
+
 	if err := session.StepUp(tx); err != nil {
 		return Provider{}, err
 	}
+
 	before, _ := get(tx, in.OrgID)
 	p, f := in.provider(tx, in.OrgID, before)
 	if f != nil {
 		return Provider{}, f
 	}
+
 	if p.Role = in.Role; p.Role == "" {
 		p.Role = tenancy.Member
 	}
+
 	if !org.CanAssign(tx.View(), tx.Caller.ID, p.Role) {
 		return Provider{}, fault.InvalidField("/role", "invalid", "must not be higher than your own role")
 	}
+
 	for i, g := range p.Roles {
 		if !org.CanAssign(tx.View(), tx.Caller.ID, tenancy.Role(g.Role)) {
 			return Provider{}, invalidRole(i, "must not be higher than your own role")
 		}
 	}
+
 	if before != nil {
 		p.keepTrust(before)
 	}
+
 	p.save(tx, before)
 	return *p, nil
 })
@@ -132,6 +140,7 @@ var RemoveOf = op.NewCommand(Ops, op.Spec[OfInput, op.Nothing]{
 	Example: OfInput{exampleOf.Name},
 	Undo:    op.Reversible("oidc.set_of"),
 	Relief:  true,
+	Frozen:  op.EndsAccess,
 }, func(tx *op.Tx, in OfInput) (op.Nothing, error) { return op.Nothing{}, remove(tx, in.OrgID) })
 
 // TrustInput is the input of Trust.
@@ -160,6 +169,7 @@ var Trust = op.NewCommand(Ops, op.Spec[TrustInput, Provider]{
 		}
 		return nil
 	},
+	Frozen: op.ByOperator,
 }, func(tx *op.Tx, in TrustInput) (Provider, error) {
 	before, ok := get(tx, in.OrgID)
 	if !ok || before.Removed {

@@ -268,3 +268,5 @@ var example = Provider{
 func exampleSettings(p Provider) Settings {
 	return Settings{Title: p.Title, Issuer: p.Issuer, ClientID: p.ClientID, Secret: "from the provider", Redirects: p.Redirects, JIT: p.JIT}
 }
+
+var _ = op.Declare(Ops, op.Freezing{Entity: Entity, Allows: op.IfEnded})

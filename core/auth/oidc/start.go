@@ -139,6 +139,7 @@ var Start = op.NewCommand(Ops, op.Spec[StartInput, Started]{
 			out.URL, out.State, out.Secret = parts[0], parts[1], parts[2]
 		}
 	},
+	Frozen: op.LogsIn,
 }, func(tx *op.Tx, in StartInput) (Started, error) {
 	_, redirect, f := in.target(tx)
 	if f != nil {

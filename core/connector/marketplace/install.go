@@ -54,6 +54,7 @@ var Install = op.NewCommand(Ops, op.Spec[InstallInput, Installed]{
 		out.Warning = fault.Explain(out.Warning)
 		out.WarnIfNew()
 	},
+	Options: []op.Option{op.ChangesOrgOfCall},
 }, func(tx *op.Tx, in InstallInput) (out Installed, err error) {
 	l, x, err := in.find(tx.View())
 	switch {

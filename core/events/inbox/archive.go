@@ -16,6 +16,7 @@ var Archive = op.NewCommand(Ops, op.Spec[Input, op.Nothing]{
 	Example: Input{ID: example.ID},
 	Undo:    op.Reversible("a rollback"),
 	Relief:  true,
+	Frozen:  op.EndsEffect,
 }, func(tx *op.Tx, in Input) (op.Nothing, error) {
 	s, err := sources.FindManaged(tx.View(), "revoke", in.ID)
 	if err == nil {

@@ -85,6 +85,7 @@ var CancelReplay = op.NewCommand(Ops, op.Spec[GetInput, Webhook]{
 	Result:  example,
 	Undo:    op.Final(fault.Reason("replay-cancelled", "a cancelled replay cannot continue; start another one")),
 	Relief:  true,
+	Frozen:  op.EndsEffect,
 }, func(tx *op.Tx, in GetInput) (Webhook, error) {
 	e, err := endpoints.FindOpen(tx, "cancel_replay", in.ID)
 	if err != nil {

@@ -58,6 +58,7 @@ var RotateSecret = op.NewCommand(Ops, op.Spec[RotateSecretInput, WithSecret]{
 	Undo:     op.Final("a replaced secret is never used again; rotate it once more"),
 	Prepare:  func(env op.Env, in *RotateSecretInput) (string, error) { return newSecret(env, &in.SealedSecret) },
 	Assemble: (*WithSecret).assemble,
+	Frozen:   op.RotatesKey,
 }, func(tx *op.Tx, in RotateSecretInput) (WithSecret, error) {
 	e, err := findOwned(tx, "rotate_secret", in.ID)
 	if err != nil {

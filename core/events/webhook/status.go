@@ -22,6 +22,7 @@ var Archive = op.NewCommand(Ops, op.Spec[GetInput, Webhook]{
 	Result:  example,
 	Undo:    op.Reversible("a rollback"),
 	Relief:  true,
+	Frozen:  op.EndsEffect,
 }, func(tx *op.Tx, in GetInput) (Webhook, error) {
 	e, _, err := endpoints.FindStoppable(tx.View(), "archive", in.ID)
 	if err != nil {
@@ -42,6 +43,7 @@ var Pause = op.NewCommand(Ops, op.Spec[GetInput, Webhook]{
 	Result:  example,
 	Undo:    op.Reversible("webhook.resume"),
 	Relief:  true,
+	Frozen:  op.EndsEffect,
 }, func(tx *op.Tx, in GetInput) (Webhook, error) {
 	e, _, err := endpoints.FindStoppable(tx.View(), "pause", in.ID)
 	if err != nil {

@@ -87,6 +87,7 @@ var Revoke = op.NewCommand(Ops, op.Spec[RevokeInput, op.Nothing]{
 	Example: RevokeInput{ID: example.ID},
 	Undo:    op.Final(fault.Reason("agent-revoked", "a revoked agent cannot be restored; create a new one")),
 	Relief:  true,
+	Frozen:  op.EndsAccess,
 }, func(tx *op.Tx, in RevokeInput) (op.Nothing, error) {
 	if _, ok := apikey.OfAgent(tx, in.ID); !ok {
 		return op.Nothing{}, op.NotFound()

@@ -26,6 +26,7 @@ var Archive = op.NewCommand(Ops, op.Spec[ArchiveInput, op.Nothing]{
 	Example: ArchiveInput{ID: example.ID, Force: true},
 	Undo:    op.Final(staysRevoked),
 	Relief:  true,
+	Frozen:  op.EndsAccess,
 }, func(tx *op.Tx, in ArchiveInput) (op.Nothing, error) {
 	c, ok := Find(tx, in.ID)
 	if !ok {

@@ -1,6 +1,8 @@
 package apikey
 
 import (
+	"cmp"
+
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
@@ -53,3 +55,17 @@ func (c *Credential) end(tx *op.Tx) {
 	c.RevokedAt, c.RevokedBy = tx.Time(), tx.Caller.ID
 	credentials.Put(tx.Tx, c)
 }
+
+// A key belongs to the organization that it is restricted to, or to the one of its service account.
+var _ = op.Declare(Ops, op.Freezing{
+	Entity: op.EntityCredential,
+	Place: func(v state.View, id urn.ID) op.Target {
+		c, ok := Find(v, id)
+		if !ok {
+			return op.Target{}
+		}
+
+		return op.Scope(cmp.Or(c.OrgID, identity.OrgOf(v, c.PrincipalID)))
+	},
+	Allows: op.IfEnded,
+})

@@ -28,6 +28,7 @@ var Revoke = op.NewCommand(Ops, op.Spec[RevokeInput, op.Nothing]{
 	Example: RevokeInput{ID: example.ID},
 	Undo:    op.Final(staysRevoked),
 	Relief:  true,
+	Frozen:  op.EndsAccess,
 }, func(tx *op.Tx, in RevokeInput) (op.Nothing, error) {
 	c, ok := FindAny(tx, in.ID)
 	if !ok {

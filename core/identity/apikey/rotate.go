@@ -39,6 +39,7 @@ var Rotate = op.NewCommand(Ops, op.Spec[RotateInput, CreateOutput]{
 		return secret, nil
 	},
 	Assemble: assemble,
+	Frozen:   op.RotatesKey,
 }, func(tx *op.Tx, in RotateInput) (CreateOutput, error) {
 	c, ok := Find(tx, in.ID)
 	if !ok {

@@ -80,6 +80,7 @@ var Start = op.NewCommand(Ops, op.Spec[StartInput, op.Impersonation]{
 		}
 		return "", nil
 	},
+	Frozen: op.ByOperator,
 }, func(tx *op.Tx, in StartInput) (op.Impersonation, error) {
 	r := &Record{
 		ActorID: tx.Caller.ID, CredentialID: tx.Caller.Credential, UserID: in.UserID, Mode: cmp.Or(in.Mode, ModeRead), Reason: in.Reason, Ticket: in.Ticket,

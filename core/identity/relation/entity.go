@@ -74,3 +74,5 @@ func revert(tx *op.Tx, now, was *Relationship) error {
 	next.write(tx)
 	return nil
 }
+
+var _ = op.Declare(Ops, op.Freezing{Entity: EntityRelationship, Allows: op.IfEnded})

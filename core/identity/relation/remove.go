@@ -24,6 +24,7 @@ var Remove = op.NewCommand(Ops, op.Spec[RemoveInput, op.Nothing]{
 	Example: RemoveInput{ID: example.ID},
 	Undo:    op.Reversible("relationship.add"),
 	Relief:  true,
+	Frozen:  op.EndsAccess,
 }, func(tx *op.Tx, in RemoveInput) (op.Nothing, error) {
 	r, ok := Find(tx, in.ID)
 	if !ok {

@@ -36,6 +36,7 @@ var Disable = op.NewCommand(account.Ops, op.Spec[DisableInput, op.Nothing]{
 	},
 	Undo:   op.Final(fault.Reason("sessions stay ended; an administrator opens the account again", "ended sessions cannot be restored; an administrator can reactivate the account")),
 	Relief: true,
+	Frozen: op.EndsAccess,
 }, func(tx *op.Tx, in DisableInput) (op.Nothing, error) {
 	if f := CheckRecent(tx.View(), false); f != nil {
 		return op.Nothing{}, f

@@ -88,6 +88,7 @@ var RevokeOf = op.NewCommand(Ops, op.Spec[RevokeOfInput, Revoked]{
 	Result:  Revoked{Revoked: 2},
 	Undo:    op.Final(cannotRestore),
 	Relief:  true,
+	Frozen:  op.EndsAccess,
 }, func(tx *op.Tx, in RevokeOfInput) (Revoked, error) {
 	if _, ok := identity.Find(tx, in.ID); !ok {
 		return Revoked{}, op.NotFound()

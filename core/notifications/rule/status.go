@@ -18,6 +18,7 @@ var Pause = op.NewCommand(Ops, op.Spec[GetInput, Rule]{
 	Result:  exampleWith(Paused),
 	Undo:    op.Reversible("notification_rule.resume"),
 	Relief:  true,
+	Frozen:  op.EndsEffect,
 }, func(tx *op.Tx, in GetInput) (Rule, error) { return setStatus(tx, "pause", in, Paused) })
 
 // Resume ends a pause.
@@ -44,6 +45,7 @@ var Archive = op.NewCommand(Ops, op.Spec[GetInput, Rule]{
 	Result:  example,
 	Undo:    op.Reversible("a rollback"),
 	Relief:  true,
+	Frozen:  op.EndsEffect,
 }, func(tx *op.Tx, in GetInput) (Rule, error) { return setStatus(tx, "archive", in, Archived) })
 
 func setStatus(tx *op.Tx, action string, in GetInput, status string) (Rule, error) {

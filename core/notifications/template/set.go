@@ -180,7 +180,7 @@ func checkOpen(tx *op.Tx, id urn.ID) error {
 	if !ok {
 		return op.NotFound()
 	}
-	return org.CheckOpen().ErrorOrNil()
+	return org.CheckOpen(tx).ErrorOrNil()
 }
 
 // validate checks the name and the lengths of a template.

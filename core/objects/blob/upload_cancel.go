@@ -31,6 +31,7 @@ var CancelUpload = op.NewCommand(Uploads, op.Spec[CancelUploadInput, op.Nothing]
 	Undo:    op.Final(fault.Reason("upload-canceled", "the bytes of a canceled upload are discarded; send them again in a new one")),
 	Relief:  true,
 	Alone:   true,
+	Frozen:  op.EndsEffect,
 }, func(tx *op.Tx, in CancelUploadInput) (none op.Nothing, _ error) {
 	u, err := findUpload(tx, in.ID, tx.Time())
 	if err != nil {

@@ -121,6 +121,7 @@ var Run = op.NewCommand(Ops, op.Spec[RuleInput, Status]{
 	Result:  Status{RuleID: exampleRule, Running: true},
 	Undo:    op.Final(fault.Reason("retention-run", "a run cannot be undone; restore the objects that it has deleted")),
 	Cost:    10,
+	Frozen:  op.ByOperator.ForHolders(op.Administer),
 }, func(tx *op.Tx, in RuleInput) (Status, error) {
 	if err := rules.RequireRetention(tx.View(), in.ID, "rule_change"); err != nil {
 		return Status{}, err

@@ -126,7 +126,7 @@ func (s *step) stays(h *objects.Header) bool {
 
 // isFrozen reports whether the organization of an object accepts no changes, or the object is shared into a frozen scope.
 func (s *step) isFrozen(h *objects.Header) bool {
-	if tenancy.CheckAllOpen(s.tx, h.OrgID) != nil {
+	if tenancy.CheckAllWritable(s.tx, h.OrgID) != nil {
 		return true
 	}
 	return state.Any(tenancy.Shares(s.tx, h.ID).Each, func(p *tenancy.Projection) bool {

@@ -90,6 +90,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Info]{
 	Normalize: (*CreateInput).normalize,
 	Prepare:   func(env op.Env, in *CreateInput) (string, error) { return "", in.prepare(env) },
 	Explain:   func(out *Info) { out.Warning = objects.WildcardWarning(out.Type) },
+	Options:   []op.Option{op.ChangesOrgOfCall},
 }, func(tx *op.Tx, in CreateInput) (Info, error) {
 	org, err := contract.RequireManager(tx.View(), "create")
 	if err != nil {
@@ -231,6 +232,7 @@ var Delete = op.NewCommand(Ops, op.Spec[NameInput, op.Nothing]{
 	Example: exampleName,
 	Undo:    op.Final(notReversible),
 	Relief:  true,
+	Options: []op.Option{op.ChangesOrgOfCall},
 }, func(tx *op.Tx, in NameInput) (op.Nothing, error) {
 	org, err := contract.RequireManager(tx.View(), "delete")
 	if err != nil {

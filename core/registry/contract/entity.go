@@ -54,3 +54,5 @@ func revert(tx *op.Tx, now, was *Contract) error {
 	now.appendVersion(tx, content)
 	return nil
 }
+
+var _ = op.Declare(Ops, op.Freezing{Entity: Entity, Code: fault.PreconditionFailed})

@@ -49,7 +49,7 @@ var Set = op.NewCommand(Ops, op.Spec[SetInput, Contract]{
 	Result:     example,
 	Undo:       op.Reversible("contract.set"),
 	Versioned:  true,
-	Options:    []op.Option{op.ManyNames},
+	Options:    []op.Option{op.ManyNames, op.ChangesOrgOfCall},
 	Alone:      true,
 	Validate:   func(in *SetInput) *fault.Fault { return CheckType(in.Type) },
 	Needs:      Needs,
@@ -164,6 +164,7 @@ var Archive = op.NewCommand(Ops, op.Spec[ArchiveInput, Contract]{
 	Undo:      op.Reversible("contract.set"),
 	Relief:    true,
 	Versioned: true,
+	Options:   []op.Option{op.ChangesOrgOfCall},
 }, func(tx *op.Tx, in ArchiveInput) (Contract, error) {
 	org, err := RequireManager(tx.View(), "archive")
 	if err != nil {

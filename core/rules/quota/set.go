@@ -167,6 +167,7 @@ var Set = op.NewCommand(Ops, op.Spec[SetInput, Quotas]{
 	Versioned: true,
 	Normalize: (*SetInput).check, // earlier releases reject a log entry with more than four items in soft
 	Validate:  (*SetInput).check,
+	Frozen:    op.ByOperator,
 }, func(tx *op.Tx, in SetInput) (Quotas, error) {
 	h, ok := tenancy.Find(tx, in.ID)
 	if !ok || h.Kind != tenancy.KindOrg {
@@ -265,3 +266,5 @@ var example = Quotas{Version: 1, Items: []Quota{
 	{Metric: StoredObjects, Used: 40},
 	{Metric: StoredBytes, Used: 81920},
 }}
+
+var _ = op.Declare(Ops, op.Freezing{Entity: Entity, Allows: op.IfOperator})

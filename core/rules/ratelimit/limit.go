@@ -197,3 +197,5 @@ var example = Limit{
 //
 // Deprecated: use AppliesTo.
 func (l *Limit) On(o *op.Operation) bool { return l.AppliesTo(o) }
+
+var _ = op.Declare(Ops, op.Freezing{Entity: Entity, Allows: op.IfOperator})

@@ -51,6 +51,7 @@ var Set = op.NewCommand(Ops, op.Spec[SetInput, Limit]{
 		}
 		return nil
 	},
+	Frozen: op.ByOperator,
 }, func(tx *op.Tx, in SetInput) (Limit, error) {
 	before, had := find(tx, in.Name)
 	current := uint64(0)

@@ -21,6 +21,7 @@ var Cancel = op.NewCommand(Ops, op.Spec[Input, Job]{
 	Result:  example(Cancelled),
 	Undo:    op.Final("enqueue the job again"),
 	Relief:  true,
+	Frozen:  op.EndsEffect,
 }, func(tx *op.Tx, in Input) (Job, error) {
 	v, b := tx.View(), newBatch(tx, actionCancel)
 	j, err := findVisible(v, b.store, "update", in.ID)

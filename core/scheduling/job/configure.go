@@ -72,6 +72,7 @@ var Pause = op.NewCommand(Queues, op.Spec[PauseInput, Queue]{
 	Result:   exampleQueue,
 	Undo:     op.Reversible("queue.resume"),
 	Validate: (*PauseInput).validate,
+	Frozen:   op.EndsEffect,
 }, func(tx *op.Tx, in PauseInput) (Queue, error) { return setPaused(tx, "pause", in, true) })
 
 // Resume ends a pause.
@@ -87,6 +88,7 @@ var Resume = op.NewCommand(Queues, op.Spec[PauseInput, Queue]{
 	Result:   exampleQueue,
 	Undo:     op.Reversible("queue.pause"),
 	Validate: (*PauseInput).validate,
+	Frozen:   op.ByOperator.ForHolders(op.Operate, op.Administer),
 }, func(tx *op.Tx, in PauseInput) (Queue, error) { return setPaused(tx, "resume", in, false) })
 
 func setPaused(tx *op.Tx, action string, in PauseInput, paused bool) (Queue, error) {

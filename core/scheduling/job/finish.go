@@ -176,6 +176,7 @@ var Ack = op.NewCommand(Ops, op.Spec[AckInput, Job]{
 	Relief:    true,
 	Normalize: func(in *AckInput) *fault.Fault { return checkNoToken("/result", in.Result) },
 	Options:   []op.Option{op.WithCheck(checkLease)},
+	Frozen:    op.Bookkeeping,
 }, func(tx *op.Tx, in AckInput) (Job, error) {
 	return finishOne(tx, in.LeaseInput, FinishItem{Outcome: OutcomeAck, Result: in.Result})
 })
@@ -195,6 +196,7 @@ var Fail = op.NewCommand(Ops, op.Spec[FailInput, Job]{
 	Relief:    true,
 	Normalize: func(in *FailInput) *fault.Fault { return in.Error.normalize("/error") },
 	Options:   []op.Option{op.WithCheck(checkLease)},
+	Frozen:    op.Bookkeeping,
 }, func(tx *op.Tx, in FailInput) (Job, error) {
 	return finishOne(tx, in.LeaseInput, FinishItem{Outcome: OutcomeFail, Error: in.Error, Retryable: in.Retryable, DelaySeconds: in.DelaySeconds})
 })
@@ -212,6 +214,7 @@ var Release = op.NewCommand(Ops, op.Spec[ReleaseInput, Job]{
 	Undo:    op.Final("reserve the job again"),
 	Relief:  true,
 	Options: []op.Option{op.WithCheck(checkLease)},
+	Frozen:  op.Bookkeeping,
 }, func(tx *op.Tx, in ReleaseInput) (Job, error) {
 	return finishOne(tx, in.LeaseInput, FinishItem{Outcome: OutcomeRelease, DelaySeconds: &in.DelaySeconds})
 })
@@ -230,6 +233,7 @@ var Extend = op.NewCommand(Ops, op.Spec[ExtendInput, Job]{
 	Undo:    op.Final("release the job"),
 	Relief:  true,
 	Options: []op.Option{op.WithCheck(checkLease)},
+	Frozen:  op.Bookkeeping,
 }, func(tx *op.Tx, in ExtendInput) (Job, error) {
 	return finishOne(tx, in.LeaseInput, FinishItem{Outcome: OutcomeExtend, VisibilitySeconds: in.VisibilitySeconds})
 })
@@ -268,6 +272,7 @@ var FinishMany = op.NewCommand(Ops, op.Spec[FinishManyInput, FinishManyOutput]{
 	Undo:      op.Final("the work was done"),
 	Relief:    true,
 	Normalize: func(in *FinishManyInput) *fault.Fault { return eachItem(in.Items, (*FinishItem).normalize) },
+	Frozen:    op.Bookkeeping,
 }, func(tx *op.Tx, in FinishManyInput) (FinishManyOutput, error) {
 	b, out := newBatch(tx, actionComplete), FinishManyOutput{Items: make([]Finished, len(in.Items))}
 	for i := range in.Items {

@@ -18,6 +18,7 @@ var Redrive = op.NewCommand(Ops, op.Spec[Input, Job]{
 	Example: Input{ID: exampleID},
 	Result:  example(Queued),
 	Undo:    op.Final("cancel the job; a worker may have run it already"),
+	Options: []op.Option{op.Changes(orgOfJob)},
 }, func(tx *op.Tx, in Input) (Job, error) {
 	v, b := tx.View(), newBatch(tx, actionRedrive)
 	j, err := findVisible(v, b.store, "update", in.ID)
@@ -74,6 +75,7 @@ var Retry = op.NewCommand(Ops, op.Spec[Input, Job]{
 	Example: Input{ID: exampleID},
 	Result:  example(Queued),
 	Undo:    op.Final("cancel the job; a worker may have run it already"),
+	Options: []op.Option{op.Changes(orgOfJob)},
 }, func(tx *op.Tx, in Input) (Job, error) {
 	v, b := tx.View(), newBatch(tx, actionRetry)
 	j, err := findVisible(v, b.store, "update", in.ID)
@@ -89,3 +91,8 @@ var Retry = op.NewCommand(Ops, op.Spec[Input, Job]{
 	}
 	return j.show(v), nil
 })
+
+func orgOfJob(v *op.View, in Input) op.Target {
+	j, _ := Find(v, in.ID)
+	return op.Scope(j.OrgID)
+}

@@ -89,6 +89,7 @@ var Reserve = op.NewCommand(Queues, op.Spec[ReserveInput, Reservation]{
 		return seed, err
 	},
 	Assemble: addTokens,
+	Frozen:   op.Bookkeeping,
 }, func(tx *op.Tx, in ReserveInput) (out Reservation, _ error) {
 	v := tx.View()
 	if err := checkReserve(v, &in); err != nil {

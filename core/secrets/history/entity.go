@@ -95,3 +95,7 @@ var _ = op.NewEntity(Ops, op.Entity{
 		return nil
 	},
 })
+
+var _ = op.Declare(Ops, op.Freezing{Entity: secrets.Entity, Allows: op.IfEnded})
+
+var _ = op.Declare(Ops, op.Freezing{Entity: secrets.EntityRef, Allows: op.IfEnded})

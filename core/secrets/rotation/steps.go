@@ -77,6 +77,7 @@ var Candidate = op.NewCommand(secrets.Ops, op.Spec[CandidateInput, secrets.Value
 		return "", err
 	},
 	Options: []op.Option{secrets.Disclosure(secrets.ActionRead)},
+	Frozen:  op.RotatesKey,
 }, func(tx *op.Tx, in CandidateInput) (none secrets.Value, _ error) {
 	r, err := openStep(tx, secrets.ActionRotate, in.ID)
 	if err != nil {
@@ -124,6 +125,7 @@ var Confirm = op.NewCommand(secrets.Ops, op.Spec[StepInput, secrets.RotationStat
 	Result:  example(Idle),
 	Undo:    op.Final("the external system may accept only the new value; use secret.restore"),
 	Relief:  true, // without slots, the active version no longer works
+	Frozen:  op.RotatesKey,
 }, func(tx *op.Tx, in StepInput) (secrets.RotationStatus, error) {
 	return report(tx, secrets.ActionRotate, in, confirmed, func(r *rotation) *fault.Fault {
 		v := r.candidate()
@@ -157,6 +159,7 @@ var Fail = op.NewCommand(secrets.Ops, op.Spec[FailInput, secrets.RotationStatus]
 	Result:  example(Unknown),
 	Undo:    op.Final("start the rotation again"),
 	Relief:  true,
+	Frozen:  op.RotatesKey,
 }, func(tx *op.Tx, in FailInput) (secrets.RotationStatus, error) {
 	return report(tx, ActionFail, in.StepInput, in.Outcome, func(r *rotation) *fault.Fault {
 		if in.Outcome == Unchanged && !r.Probe && job.OfCaller(tx) != "" && r.FirstKey != "" && r.FirstKey != tx.Caller.Credential {

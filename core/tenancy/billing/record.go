@@ -92,6 +92,7 @@ var Record = op.NewCommand(Usage, op.Spec[RecordInput, RecordOutput]{
 			}
 		}
 	},
+	Frozen: op.Bookkeeping,
 }, func(tx *op.Tx, in RecordInput) (RecordOutput, error) {
 	org, err := findOrg(tx, in.ID)
 	if err != nil {

@@ -100,6 +100,7 @@ var SetSubscription = op.NewCommand(Subscriptions, op.Spec[SubscriptionInput, Su
 		}
 		return nil
 	},
+	Frozen: op.ByOperator,
 }, func(tx *op.Tx, in SubscriptionInput) (Subscription, error) {
 	org, err := findOrg(tx, in.ID)
 	now := tx.Time()
@@ -107,10 +108,11 @@ var SetSubscription = op.NewCommand(Subscriptions, op.Spec[SubscriptionInput, Su
 	case err != nil:
 		return Subscription{}, err
 	case org.Archived:
-		return Subscription{}, org.CheckOpen()
+		return Subscription{}, org.CheckWritable()
 	case in.EffectiveAt != 0 && (in.EffectiveAt < now-clockSkew || in.EffectiveAt > now.Month(61)):
 		return Subscription{}, fault.Invalid("/effective_at", "must be now or within the next five years")
 	}
+
 	before := scheduleOf(tx, org.ID)
 	s := schedule{OrgID: org.ID, Version: before.Version, Current: before.at(now)}
 	p := period{OrgID: org.ID, Number: s.Version + 1, Previous: s.Current.Number, Plan: in.Plan.Or(""), EffectiveAt: max(in.EffectiveAt, now)}
@@ -128,6 +130,7 @@ var SetSubscription = op.NewCommand(Subscriptions, op.Spec[SubscriptionInput, Su
 			return Subscription{}, err
 		}
 	}
+
 	s.Version++
 	schedules.Put(tx.Tx, &s)
 	if p.First != 0 && p.Plan != "" {
@@ -135,13 +138,16 @@ var SetSubscription = op.NewCommand(Subscriptions, op.Spec[SubscriptionInput, Su
 			return Subscription{}, err
 		}
 	}
+
 	r := op.Record{
 		Action: "update", Entity: EntitySubscription, TargetID: org.ID, ScopeID: org.ID, After: &s,
 		Metadata: []fault.Member{{Name: "plan", Value: p.Plan}, {Name: "effective_at", Value: cmp.Or(p.EffectiveAt, now).String()}},
 	}
+
 	if before.Version > 0 {
 		r.Before = &before
 	}
+
 	tx.Record(r)
 	return p.answer(tx), nil
 })
@@ -237,3 +243,5 @@ var _ = op.NewRowEntity(Subscriptions, op.RowEntity[schedule]{
 		return nil
 	},
 })
+
+var _ = op.Declare(Subscriptions, op.Freezing{Entity: EntitySubscription, Allows: op.IfOperator})

@@ -126,22 +126,28 @@ func checkAccept(v *op.View, in *AcceptInput) (*Row, *tenancy.Header, urn.ID, er
 	if !ok || !v.InOrg(op.Scope(o.ID)) {
 		return nil, nil, "", op.NotFound()
 	}
+
 	if f := r.ended(v, o, v.Time).checkPending(); f != nil {
 		return nil, nil, "", f
 	}
-	if f := o.CheckOpen(); f != nil {
+
+	if f := o.CheckWritable(); f != nil {
 		return nil, nil, "", f
 	}
+
 	if f := r.checkSender(v, o); f != nil {
 		return nil, nil, "", f
 	}
+
 	user, f := r.acceptingUser(v, in)
 	if f != nil {
 		return nil, nil, "", f
 	}
+
 	if err := r.checkRules(v, actionAccept); err != nil {
 		return nil, nil, "", err
 	}
+
 	return r, o, user, nil
 }
 

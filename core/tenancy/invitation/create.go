@@ -80,7 +80,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, CreateOutput]{
 		return CreateOutput{}, op.NotFound()
 	}
 
-	if f := org.CheckOpen(); f != nil {
+	if f := org.CheckOpen(tx); f != nil {
 		return CreateOutput{}, f
 	}
 

@@ -36,6 +36,7 @@ var Decline = op.NewCommand(Ops, op.Spec[DeclineInput, Invitation]{
 		_, _, err := checkDecline(v, &in)
 		return err
 	},
+	Frozen: op.EndsAccess,
 }, func(tx *op.Tx, in DeclineInput) (Invitation, error) {
 	r, o, err := checkDecline(tx.View(), &in)
 	if err != nil {

@@ -63,3 +63,5 @@ func revert(tx *op.Tx, id urn.ID, past state.View) error {
 	rows.Put(tx.Tx, r)
 	return nil
 }
+
+var _ = op.Declare(Ops, op.Freezing{Entity: Entity, Allows: op.IfEnded})

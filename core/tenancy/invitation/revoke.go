@@ -27,6 +27,7 @@ var Revoke = op.NewCommand(Ops, op.Spec[Input, Invitation]{
 	Result:  exampleIn(StatusRevoked),
 	Undo:    op.Final(staysRevoked),
 	Relief:  true,
+	Frozen:  op.EndsAccess,
 }, func(tx *op.Tx, in Input) (Invitation, error) {
 	r, o, ok := find(tx, in.ID)
 	if !ok || !tx.View().InOrg(op.Scope(o.ID)) {

@@ -51,13 +51,16 @@ var Adopt = op.NewCommand(Ops, op.Spec[AdoptInput, op.Page[ObjectOutcome]]{
 	if !ok {
 		return none, op.NotFound()
 	}
-	if f := h.CheckOpen(); f != nil {
+
+	if f := h.CheckOpen(tx); f != nil {
 		return none, f
 	}
+
 	a := &adoption{tx: tx, org: h}
 	if in.ScopeID != "" {
 		return a.shared(in)
 	}
+
 	out := make([]ObjectOutcome, len(in.ObjectIDs))
 	for i, id := range in.ObjectIDs {
 		changed, err := a.own(id)
@@ -67,6 +70,7 @@ var Adopt = op.NewCommand(Ops, op.Spec[AdoptInput, op.Page[ObjectOutcome]]{
 			return none, op.AtItem(err, "object_ids", i)
 		}
 	}
+
 	return op.NewPage(out, ""), nil
 })
 

@@ -105,7 +105,7 @@ func (a *Auditor) grant(tx *op.Tx) *fault.Fault {
 	if !ok {
 		return op.NotFound()
 	}
-	if f := h.CheckOpen(); f != nil {
+	if f := h.CheckOpen(tx); f != nil {
 		return f
 	}
 	m, ok := tenancy.Stay(tx, h, a.UsrID, tx.Time())
@@ -219,6 +219,7 @@ var RemoveAuditor = op.NewCommand(Ops, op.Spec[AuditorInput, op.Nothing]{
 	Example: AuditorInput{ID: sample.Org, UsrID: sample.User},
 	Undo:    op.Reversible("org.add_auditor"),
 	Relief:  true,
+	Frozen:  op.EndsAccess,
 }, func(tx *op.Tx, in AuditorInput) (op.Nothing, error) {
 	if a, ok := findAuditor(tx, auditorID(in.ID, in.UsrID)); ok && a.Status == tenancy.StatusActive {
 		before := *a
@@ -264,3 +265,5 @@ var exampleAuditor = Auditor{
 	ID: auditorID(sample.Org, sample.User), OrgID: sample.Org, UsrID: sample.User, Status: tenancy.StatusActive,
 	GrantedBy: sample.User, GrantedAt: sample.Time, Version: 1,
 }
+
+var _ = op.Declare(Ops, op.Freezing{Entity: entityAuditor, Allows: op.IfEnded})

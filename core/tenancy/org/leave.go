@@ -33,6 +33,7 @@ var Leave = op.NewCommand(tenancy.Memberships, op.Spec[LeaveInput, Membership]{
 	Result:  exampleLeft(),
 	Undo:    op.Reversible("org.add_member, which starts a new membership"),
 	Relief:  true,
+	Frozen:  op.Only(op.EndsAccess, "without `transfer_to` and `objects_to`", onlyLeaves),
 }, func(tx *op.Tx, in LeaveInput) (Membership, error) {
 	m, err := apply(tx, in.ID, func(m *tenancy.Membership, h *tenancy.Header) error {
 		if in.ObjectsTo != "" && tenancy.Barred(tx, h, m.PrincipalID, tx.Time()) {
@@ -55,6 +56,10 @@ var Leave = op.NewCommand(tenancy.Memberships, op.Spec[LeaveInput, Membership]{
 	return m, err
 })
 
+func onlyLeaves(_ *op.Tx, in LeaveInput) bool { return in.TransferTo == "" && in.ObjectsTo == "" }
+
+func onlyRemoves(_ *op.Tx, in MembershipInput) bool { return in.ObjectsTo == "" }
+
 // Remove ends the membership of another member.
 var Remove = op.NewCommand(tenancy.Memberships, op.Spec[MembershipInput, Membership]{
 	Name:    "admin_remove",
@@ -73,6 +78,7 @@ var Remove = op.NewCommand(tenancy.Memberships, op.Spec[MembershipInput, Members
 	Result:  exampleRemoved(),
 	Undo:    op.Reversible("org.add_member, which starts a new membership"),
 	Relief:  true,
+	Frozen:  op.Only(op.EndsAccess, "without `objects_to`", onlyRemoves),
 }, func(tx *op.Tx, in MembershipInput) (Membership, error) {
 	m, err := apply(tx, in.ID, func(m *tenancy.Membership, h *tenancy.Header) error {
 		if err := m.Remove(tx, h); err != nil || in.ObjectsTo == "" {

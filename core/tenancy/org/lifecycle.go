@@ -22,6 +22,7 @@ var Suspend = op.NewCommand(Ops, op.Spec[Input, Org]{
 	Undo:      op.Reversible("org.reinstate"),
 	Relief:    true,
 	Versioned: true,
+	Frozen:    op.ChangesState,
 }, func(tx *op.Tx, in Input) (Org, error) { return transition(tx, in, (*tenancy.Header).Suspend) })
 
 // Reinstate ends a suspension. Everything that was in effect before is in effect again.
@@ -36,6 +37,7 @@ var Reinstate = op.NewCommand(Ops, op.Spec[Input, Org]{
 	Result:    example,
 	Undo:      op.Reversible("org.suspend"),
 	Versioned: true,
+	Frozen:    op.ChangesState,
 }, func(tx *op.Tx, in Input) (Org, error) { return transition(tx, in, (*tenancy.Header).Reinstate) })
 
 // AdminSuspend and AdminReinstate require a permission in the cluster.
@@ -59,6 +61,7 @@ var Revoke = op.NewCommand(Ops, op.Spec[Input, Org]{
 	Undo:      op.Final(fault.Reason("a revoked organization stays revoked; create another, which may have its slug", "a revoked organization cannot be restored; create a new one, which can reuse the slug")),
 	Relief:    true,
 	Versioned: true,
+	Frozen:    op.ChangesState,
 }, func(tx *op.Tx, in Input) (Org, error) { return transition(tx, in, (*tenancy.Header).Archive) })
 
 // Freeze makes an organization read-only. Members can still be removed.
@@ -74,6 +77,7 @@ var Freeze = op.NewCommand(Ops, op.Spec[Input, Org]{
 	Undo:      op.Reversible("org.unfreeze"),
 	Relief:    true,
 	Versioned: true,
+	Frozen:    op.ChangesState,
 }, func(tx *op.Tx, in Input) (Org, error) { return transition(tx, in, (*tenancy.Header).Freeze) })
 
 // Unfreeze makes a frozen organization active again.
@@ -88,6 +92,7 @@ var Unfreeze = op.NewCommand(Ops, op.Spec[Input, Org]{
 	Result:    example,
 	Undo:      op.Reversible("org.freeze"),
 	Versioned: true,
+	Frozen:    op.ChangesState,
 }, func(tx *op.Tx, in Input) (Org, error) { return transition(tx, in, (*tenancy.Header).Unfreeze) })
 
 // transition applies a state transition to an organization.

@@ -88,7 +88,7 @@ func requireOverseer(v *op.View, id urn.ID) error {
 	case !ok:
 		return op.NotFound()
 	case !h.Shares():
-		return h.CheckOpen()
+		return h.CheckWritable()
 	case IsOwner(v.Now, id, v.Caller.ID, v.Time):
 		return nil
 	}

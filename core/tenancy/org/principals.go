@@ -25,7 +25,7 @@ func (Organizations) CheckOpen(v state.View, org urn.ID) *fault.Fault {
 	if !ok {
 		return op.NotFound()
 	}
-	return h.CheckOpen()
+	return h.CheckOpen(v)
 }
 
 // Stay implements identity.Organizations.

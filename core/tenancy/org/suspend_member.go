@@ -20,6 +20,7 @@ var SuspendMember = op.NewCommand(tenancy.Memberships, op.Spec[MembershipInput, 
 	Result:  exampleSuspended(),
 	Undo:    op.Reversible("membership.reinstate"),
 	Relief:  true,
+	Frozen:  op.EndsAccess,
 }, func(tx *op.Tx, in MembershipInput) (Membership, error) {
 	return apply(tx, in.ID, func(m *tenancy.Membership, h *tenancy.Header) error { return m.Suspend(tx, h) })
 })

@@ -64,6 +64,8 @@ var TransferObjects = op.NewCommand(objects.Ops, op.Spec[TransferObjectsInput, o
 	Undo:     op.Reversible("object.transfer_all"),
 	Explain:  explainOutcomes,
 	Validate: func(in *TransferObjectsInput) *fault.Fault { _, f := parsePosition(in.Cursor); return f },
+	Frozen:   op.ByOperator.ForHolders(op.Administer),
+	Options:  []op.Option{op.Changes(orgOfTransfer)},
 }, func(tx *op.Tx, in TransferObjectsInput) (op.Page[ObjectOutcome], error) {
 	if named := tx.View().OrgID(); named != "" {
 		if in.OrgID != "" && in.OrgID != named {
@@ -99,6 +101,10 @@ var TransferObjects = op.NewCommand(objects.Ops, op.Spec[TransferObjectsInput, o
 	}
 	return op.NewPage(out, next), nil
 })
+
+func orgOfTransfer(v *op.View, in TransferObjectsInput) op.Target {
+	return op.Scope(cmp.Or(in.OrgID, v.OrgID()))
+}
 
 // mayTransfer returns an error unless the caller is the previous owner, a cluster administrator, or an
 // owner of the organization that the previous owner has left. It reports whether the right covers all

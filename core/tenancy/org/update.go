@@ -32,6 +32,8 @@ func decideMaySend(v *op.View, in UpdateInput) *op.Decision {
 	return &op.Decision{Allowed: true, Visible: true, ByPermission: true}
 }
 
+func setsMaySend(tx *op.Tx, in UpdateInput) bool { return decideMaySend(tx.View(), in) != nil }
+
 // Update changes the name, slug or settings of an organization. It also works while the
 // organization is suspended.
 var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Org]{
@@ -48,6 +50,7 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Org]{
 	Undo:      op.Reversible("org.update with the previous values"),
 	Versioned: true,
 	Validate:  func(in *UpdateInput) *fault.Fault { return checkSlug(in.Slug.Value) },
+	Frozen:    op.Only(op.ByOperator, "for `may_send` alone", setsMaySend),
 }, func(tx *op.Tx, in UpdateInput) (Org, error) {
 	h, ok := find(tx, in.ID)
 	if !ok {

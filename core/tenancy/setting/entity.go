@@ -77,3 +77,5 @@ func revert(tx *op.Tx, id urn.ID, past state.View) error {
 	}
 	return nil
 }
+
+var _ = op.Declare(Ops, op.Freezing{Entity: Entity, Code: fault.PreconditionFailed})

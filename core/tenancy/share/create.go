@@ -57,6 +57,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, CreateOutput]{
 		return token, nil
 	},
 	Assemble: func(out *CreateOutput, token string) { out.Token = token },
+	Options:  []op.Option{op.Changes(placeOfGrant)},
 }, func(tx *op.Tx, in CreateInput) (CreateOutput, error) {
 	k, f := in.key()
 	if f != nil {
@@ -107,20 +108,29 @@ func checkOpen(tx *op.Tx, object urn.ID) *fault.Fault {
 			return f
 		}
 	}
+
 	switch {
 	case t.Entity == op.EntityObject && !carries:
 		return fault.New(fault.IsolationViolation, "the object is deleted; restore it first")
 	case t.Entity != op.EntityScope:
 		return nil
 	}
+
 	h, _ := tenancy.Find(tx, object)
 	switch {
-	case carries && !h.Frozen:
+	case carries && h.CheckOpen(tx) == nil:
 		return nil
 	case h.Kind == tenancy.KindOrg && !carries:
 		return fault.New(fault.OrgNotActive, "the organization is %s; nothing in it can be shared", h.Status())
 	}
+
 	return fault.New(fault.ScopeFrozen, "the scope or one above it is frozen or archived; nothing in it can be shared")
 }
 
 var exampleToken = strings.Repeat("x", 43)
+
+func placeOfGrant(_ *op.View, in CreateInput) op.Target {
+	k, _ := in.key()
+	t, _ := target(k.Object)
+	return t
+}

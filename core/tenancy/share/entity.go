@@ -55,3 +55,5 @@ func revert(tx *op.Tx, now, was *row) error {
 	now.end(tx)
 	return nil
 }
+
+var _ = op.Declare(Ops, op.Freezing{Entity: EntityShare, Allows: op.IfEnded})

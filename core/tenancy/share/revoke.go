@@ -20,6 +20,7 @@ var Revoke = op.NewCommand(Ops, op.Spec[GetInput, Share]{
 	Result:  example,
 	Undo:    op.Final(staysRevoked),
 	Relief:  true,
+	Frozen:  op.EndsAccess,
 }, func(tx *op.Tx, in GetInput) (Share, error) {
 	r, err := findManaged(tx.View(), ActionRevoke, in.ID)
 	if err != nil {

@@ -46,6 +46,7 @@ var Verify = op.NewCommand(Ops, op.Spec[VerifyInput, Handle]{
 		}
 		return f.ErrorOrNil()
 	},
+	Frozen: op.Bookkeeping,
 }, func(tx *op.Tx, in VerifyInput) (Handle, error) {
 	r, f := findUsable(tx.View(), in.Digest)
 	if f != nil {

@@ -30,6 +30,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Tuple]{
 	Result:   example,
 	Undo:     op.Reversible("tuple.delete"),
 	Validate: func(in *CreateInput) *fault.Fault { return in.validate() },
+	Options:  []op.Option{op.Changes(placeOfGrant)},
 }, func(tx *op.Tx, in CreateInput) (Tuple, error) {
 	k := in.key()
 	if err := Grantable(tx, k); err != nil {
@@ -48,3 +49,8 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Tuple]{
 	}
 	return r.ShownAt(tx, tx.Time()), nil
 })
+
+func placeOfGrant(_ *op.View, in CreateInput) op.Target {
+	t, _ := target(in.key().Object)
+	return t
+}

@@ -28,6 +28,7 @@ var Delete = op.NewCommand(Ops, op.Spec[DeleteInput, op.Nothing]{
 	Example: DeleteInput{ID: exampleID},
 	Undo:    op.Reversible("tuple.create"),
 	Relief:  true,
+	Frozen:  op.EndsAccess,
 }, func(tx *op.Tx, in DeleteInput) (op.Nothing, error) {
 	none := op.Nothing{}
 	if m, ok := tenancy.FindGrant(tx, in.ID); ok && InOrg(tx.View(), m.ScopeID) {

@@ -97,3 +97,17 @@ func revertRules(tx *op.Tx, r, was *Rules) error {
 	r.put(tx)
 	return nil
 }
+
+var _ = op.Declare(Ops, op.Freezing{
+	Entity: Entity,
+	Place: func(v state.View, id urn.ID) op.Target {
+		r, ok := Find(v, id)
+		if !ok {
+			return op.Target{}
+		}
+
+		t, _ := target(r.ObjectID)
+		return t
+	},
+	Allows: op.IfEnded,
+})

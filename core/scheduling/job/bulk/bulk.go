@@ -111,6 +111,7 @@ var Purge = op.NewCommand(Queues, op.Spec[PurgeInput, PurgeResult]{
 	Relief:   true,
 	Validate: (*PurgeInput).validate,
 	Prepare:  func(env op.Env, in *PurgeInput) (string, error) { return "", in.prepare(env, in.status(), isAdmin) },
+	Frozen:   op.EndsEffect,
 }, func(tx *op.Tx, in PurgeInput) (out PurgeResult, err error) {
 	out.Step, err = in.sweepManaged(tx, in.status(), func(j job.Swept) {
 		j.Cancel()

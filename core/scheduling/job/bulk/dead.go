@@ -28,7 +28,7 @@ var exampleDead = DeadInput{Selection: Selection{Queue: "reports"}, ErrorCode: "
 // Redriven is the result of Redrive.
 type Redriven struct {
 	RedrivenCount  int `json:"redriven_count" doc:"the number of jobs that are queued again"`
-	SkippedCount   int `json:"skipped_count" doc:"the number of jobs that stay dead because their unique key is in use, their owner is archived, or they are built in"`
+	SkippedCount   int `json:"skipped_count" doc:"the number of jobs that stay dead because their unique key is in use, their owner is archived, their organization is frozen, or they are built in"`
 	OverLimitCount int `json:"over_limit_count" doc:"the number of jobs that stay dead because too many jobs wait; repeat the call later"`
 	Step
 }
@@ -55,6 +55,12 @@ var Redrive = op.NewCommand(Queues, op.Spec[DeadInput, Redriven]{
 		if !in.matches(&j.Job) || !job.Visible(v, j.OwnerID, j.ScopeID, j.OrgID) {
 			return
 		}
+
+		if tx.CheckFreeze(op.Scope(j.OrgID)) != nil {
+			out.SkippedCount++
+			return
+		}
+
 		switch f := j.Redrive(); {
 		case f == nil:
 			out.RedrivenCount++
@@ -89,6 +95,7 @@ var Discard = op.NewCommand(Queues, op.Spec[DeadInput, Discarded]{
 	Relief:   true,
 	Validate: (*DeadInput).validate,
 	Prepare:  func(env op.Env, in *DeadInput) (string, error) { return "", in.prepare(env, job.Dead, isAdmin) },
+	Frozen:   op.Bookkeeping,
 }, func(tx *op.Tx, in DeadInput) (out Discarded, err error) {
 	out.Step, err = in.sweepManaged(tx, job.Dead, func(j job.Swept) {
 		if in.matches(&j.Job) {
