@@ -67,7 +67,12 @@ func TestOnlyThePromoterRedoesAPromotion(t *testing.T) {
 func TestDeclinedOwnershipDiscards(t *testing.T) {
 	w := newEnvironmentWorld(t)
 	offer := w.id(w.alice, "scope.add_member", environmentObject{"id": w.home, "principal_id": carol, "role": "owner"})
+
+	// An offered owner replaces the last one only while the cluster trusts all users.
+	w.Call(w.Admin(), "cluster.configure", environmentObject{"trust_all_users": true})
 	w.Call(w.alice, "scope.leave", environmentObject{"id": w.home})
+	w.Call(w.Admin(), "cluster.configure", environmentObject{"trust_all_users": false})
+
 	w.Call(w.carol, "offer.decline", environmentObject{"id": offer})
 	w.hidden(w.bob, w.doc)
 	w.equal(len(w.entries("env_discard", "id")), 1)

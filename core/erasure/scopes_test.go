@@ -155,9 +155,12 @@ func TestOfferedScopesNeitherBlockNorWidenAnErasure(t *testing.T) {
 		for i, member := range members {
 			w.do(asDan, "scope.add_member", membershipInside, scope, member, []string{"owner", "viewer"}[i])
 		}
+		w.do(w.Admin(), "cluster.configure", `{"trust_all_users":true}`) // so that the offer replaces the last owner
 		w.do(asDan, "scope.leave", `{"id":%q}`, scope)
+		w.do(w.Admin(), "cluster.configure", `{"trust_all_users":false}`)
 		offered = append(offered, scope)
 	}
+
 	w.Clock.Advance(7 * 24 * time.Hour)
 	w.lead()
 	w.expect(id, erasure.Erased)

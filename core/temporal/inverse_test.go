@@ -182,6 +182,7 @@ var inverses = []inverse{
 			testkit.Do(s.t, s.alice, tenancy.Add.Call, tenancy.AddInput{ID: s.scope, PrincipalID: "bob", Role: tenancy.Owner})
 		},
 		against: func(s *teamStore) {
+			testkit.Call(s.t, s.Admin(), op.Call{Op: "cluster.configure"}, `{"trust_all_users":true}`)
 			testkit.Do(s.t, s.alice, tenancy.Leave.Call, tenancy.ScopeInput{ID: s.scope})
 		},
 	},

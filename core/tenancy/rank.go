@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -105,11 +106,35 @@ var (
 // change that ends, demotes or suspends a membership calls it. A suspended owner, or an owner
 // whose account is suspended, does not count as active.
 func checkLastOwner(v state.View, scope *Header, m *Membership, at state.Time) *fault.Fault {
-	if m.Role != Owner || !m.Live(at) || HasOtherOwner(v, scope, m.PrincipalID, at) {
+	if !m.isLastOwner(v, scope, at) {
 		return nil
 	}
+
+	if feature.AcceptedOwners.Enabled(v) && HasOtherOwner(v, scope, m.PrincipalID, at) {
+		return fault.New(fault.SoleOwner, "%s", onlyOfferedOwners)
+	}
+
 	if scope.Kind == KindOrg {
 		return fault.New(fault.SoleOwner, "%s", soleOrgOwner)
 	}
 	return fault.New(fault.SoleOwner, "%s", soleScopeOwner)
+}
+
+var onlyOfferedOwners = fault.Reason("other-owners-offered", "no other active owner has accepted the membership; "+
+	"wait until one has accepted it with offer.accept, or name a member that has")
+
+// isLastOwner reports whether the membership makes its principal the only active owner. An owner that has not accepted
+// can decline at any time, so it cannot replace one that has.
+func (m *Membership) isLastOwner(v state.View, scope *Header, at state.Time) bool {
+	if m.Role != Owner || !m.Live(at) {
+		return false
+	}
+
+	if !feature.AcceptedOwners.Enabled(v) || !m.IsAccepted(v, at) {
+		return !HasOtherOwner(v, scope, m.PrincipalID, at)
+	}
+
+	return !state.Any(Owners(v, scope.ID), func(other *Membership) bool {
+		return other.isOtherOwner(v, scope, m.PrincipalID, at) && other.IsAccepted(v, at)
+	})
 }

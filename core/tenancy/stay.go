@@ -154,10 +154,17 @@ func (m *Membership) endBy(e ending) {
 
 // HasOtherOwner reports whether the scope has an active owner other than the given one.
 func HasOtherOwner(v state.View, scope *Header, but urn.ID, at state.Time) bool {
-	return state.Any(Owners(v, scope.ID), func(m *Membership) bool {
-		state.Charge(v, 2*state.RecordWork)
-		return m.PrincipalID != but && m.EffectiveIn(v, scope, at).Status == StatusActive && identity.IsActive(v, m.PrincipalID)
-	})
+	return state.Any(Owners(v, scope.ID), func(m *Membership) bool { return m.isOtherOwner(v, scope, but, at) })
+}
+
+// isOtherOwner reports whether an owner's membership and its principal are active, and that is not the given one.
+func (m *Membership) isOtherOwner(v state.View, scope *Header, but urn.ID, at state.Time) bool {
+	state.Charge(v, 2*state.RecordWork)
+	if m.PrincipalID == but {
+		return false
+	}
+
+	return m.EffectiveIn(v, scope, at).Status == StatusActive && identity.IsActive(v, m.PrincipalID)
 }
 
 // CustomIDHint returns the end of an error message for a principal that organizations reject because

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
@@ -184,7 +185,12 @@ func (h *Header) AddOwner(tx *op.Tx, successor urn.ID) error {
 		if f := checkOwnable(Owner, successor); f != nil {
 			return f
 		}
-		m.replaceRole(tx, actionTransfer, Owner, 0)
+
+		next := m.replaceRole(tx, actionTransfer, Owner, 0)
+		if feature.AcceptedOwners.Enabled(tx) && consent.OfferedBy(tx, successor, h.ID) == "" {
+			next.Accept(tx) // like the membership that this caller would give a successor without one
+		}
+
 		return nil
 	}
 	_, f := offerStay(tx, h, successor, Owner, 0)
@@ -195,7 +201,7 @@ func (h *Header) AddOwner(tx *op.Tx, successor urn.ID) error {
 func SoleOwnerOf(v state.View, principal urn.ID, at state.Time) (accepted, offered []*Header) {
 	EachHeld(v, principal, func(m *Membership) bool {
 		if m.Role == Owner && m.Live(at) {
-			if h, ok := Find(v, m.ScopeID); ok && !h.Archived && !HasOtherOwner(v, h, principal, at) {
+			if h, ok := Find(v, m.ScopeID); ok && !h.Archived && m.isLastOwner(v, h, at) {
 				if m.IsAccepted(v, at) {
 					accepted = append(accepted, h)
 				} else {

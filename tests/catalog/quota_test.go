@@ -156,6 +156,8 @@ func TestQuotaThatWasLowered(t *testing.T) {
 	if _, err := org.ChangeRole.Call(ctx, owner, org.ChangeRoleInput{ID: second.ID, NewRole: tenancy.Member}); err != nil {
 		t.Errorf("lower a member: %v", err)
 	}
+
+	testkit.Call(t, root, op.Call{Op: "cluster.configure"}, `{"trust_all_users":true}`) // so the heir has accepted
 	if _, err := org.Leave.Call(ctx, owner, org.LeaveInput{ID: made.OwnerMembership.ID, TransferTo: heir}); err != nil {
 		t.Errorf("leave: %v", err)
 	}
