@@ -29,6 +29,8 @@ func (w *write) checkStrict(ctx context.Context) error {
 	round := &op.Rehearsal{Earlier: w.rehearsals.basis, Texts: trial.texts}
 	var refusal error
 	round.Succeeded = func(tx *op.Tx, outputs [][]byte) {
+		defer state.Guard(&refusal) // the rehearsal would take a failed read for a defect
+
 		if fsm.Happened(round.View, &trial.entry, round.View.Time) {
 			return // the call is a repeat, and gets its first result
 		}
