@@ -170,7 +170,7 @@ func (in *RequestInput) known(v *op.View) bool {
 		if v.Caller.Holds(op.Administer) {
 			return exists && v.InOrg(t)
 		}
-		d := v.Decide("read", op.Read, t)
+		d := v.WithPublicIn(op.AnyScope).Decide("read", op.Read, t)
 		return d.Visible || d.DeniedBy != ""
 	}
 	if in.ObjectID != "" {
@@ -211,6 +211,12 @@ func evaluateRules(v *op.View, p *identity.Principal, r op.Request, question rul
 		Scopes: slicesx.Map(scopes, withRoles), Paths: optional.Or(question.paths, nil),
 		On: question.on, InOrg: question.inOrg,
 		IsMember: (&memberships{view: v, at: r.Time, principal: p.ID}).has,
+	}
+
+	if len(question.scopes) == 0 && r.Action == "read" && r.Target.ID != "" {
+		for _, way := range j.publicReasons(&r) {
+			s.Scopes = append(s.Scopes, rules.ScopeRoles{Scope: way.ScopeID, Roles: []string{way.Role}})
+		}
 	}
 
 	org := orgOfRequest(v, r)

@@ -55,6 +55,10 @@ func (in *RequestInput) judgeSteps(v *op.View, p *identity.Principal, r op.Reque
 	for _, step := range steps {
 		r.Action = step.action
 		r.Effect = step.isEffect
+		r.PublicIn = ""
+		if step.action == "read" {
+			r.PublicIn = op.AnyScope
+		}
 
 		q := ruleQuestion{connector: in.ConnectorID, scopes: in.ScopeIDs, paths: in.Paths, on: step.on}
 		q.inOrg = rules.ActionOf(steps[0].action).InOrg && step.on&rules.OnScope == 0
