@@ -24,7 +24,9 @@ var Archive = op.NewCommand(Ops, op.Spec[RuleInput, Rule]{
 	Example: RuleInput{ID: exampleID},
 	Result:  example,
 	Undo:    op.Reversible("a rollback, which also restores its bindings"),
-	Frozen:  op.ByOperator.ForHolders(op.Administer),
+	Frozen: op.Only(op.ByOperator.ForHolders(op.Administer), byOrgOwner, func(tx *op.Tx, in RuleInput) bool {
+		return isOwnOrgRule(tx, in.ID)
+	}),
 }, func(tx *op.Tx, in RuleInput) (Rule, error) {
 	r, err := findEndable(tx, in.ID, "lifecycle_change")
 	if err != nil || r.Lifecycle == Archived {

@@ -57,6 +57,17 @@ func (r *row) ownedByCaller(v *op.View) bool {
 	return ownsOrg(v, cmp.Or(r.retentionOrg(v.Now), r.ScopeID))
 }
 
+// byOrgOwner describes isOwnOrgRule for the reference.
+const byOrgOwner = "for an owner of the organization that is the rule's `scope_id`"
+
+// isOwnOrgRule reports whether a rule was created in an organization that the caller owns. The caller can end it even
+// while the organization is frozen, since the rule could deny the unfreezing.
+func isOwnOrgRule(tx *op.Tx, id urn.ID) bool {
+	r, ok := find(tx, id)
+
+	return ok && ownsOrg(tx.View(), r.ScopeID)
+}
+
 // leftToCaller reports whether the caller owns an organization in which the rule's home is a discarded environment, or the object of a guest
 // or a former member. Such a rule could otherwise keep the owners from removing objects for good.
 func (r *row) leftToCaller(v *op.View) bool {

@@ -26,7 +26,9 @@ var Unbind = op.NewCommand(Ops, op.Spec[UnbindInput, op.Nothing]{
 	Example:  UnbindInput{ID: exampleID, TargetType: TargetObjectType, TargetID: "invoice"},
 	Undo:     op.Reversible("rule.bind"),
 	Validate: func(in *UnbindInput) *fault.Fault { return target{in.TargetType, in.TargetID}.check() },
-	Frozen:   op.ByOperator.ForHolders(op.Administer),
+	Frozen: op.Only(op.ByOperator.ForHolders(op.Administer), byOrgOwner, func(tx *op.Tx, in UnbindInput) bool {
+		return isOwnOrgRule(tx, in.ID)
+	}),
 }, func(tx *op.Tx, in UnbindInput) (op.Nothing, error) {
 	none := op.Nothing{}
 	r, err := findEndable(tx, in.ID, "rule_change")
