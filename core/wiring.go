@@ -220,6 +220,10 @@ func objectChecks() objects.Wiring {
 		},
 		AfterStore: []objects.Check{
 			protectedPaths(contents),
+			{
+				Name: "redactions of the owner", Objects: change.Adoption.With(change.Enter), Since: feature.OrgOutranksAuthors,
+				Unless: org.AdoptsAsOwner, Applies: rules.HidesAny, OnlyAsksIfSealed: true, Run: rules.CheckAdopted,
+			},
 			{Name: "contracts, references", Objects: writes, Applies: contract.Applies, Run: checkContracts},
 			{Name: "contracts, references", Objects: entries, Since: since, Unless: org.AdoptsAsOwner, Applies: contract.Applies, Run: checkContracts},
 			{Name: "stores the references", Objects: returns | reentries, Since: since, Applies: contract.Applies, Run: references.Check},

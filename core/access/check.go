@@ -151,6 +151,10 @@ func (q *Question) isRefusedAsFrozen(v *op.View) bool {
 		return false
 	}
 
+	if p, ok := identity.Find(v, q.about(v)); ok && q.Action == "rule_change" && p.Holds(v, v.At, op.Administer) {
+		return false // the operator is exempt
+	}
+
 	return feature.FreezeStage.Enabled(v.View)
 }
 

@@ -220,7 +220,7 @@ func evaluateRules(v *op.View, p *identity.Principal, r op.Request, question rul
 	}
 
 	org := orgOfRequest(v, r)
-	if r.Target.ID == "" && len(scopes) > 0 && question.on&(rules.OnScope|rules.OnObject) != 0 {
+	if r.Target.ID == "" && len(scopes) > 0 && question.on&^rules.OnNewObject != 0 {
 		org, _ = tenancy.OrgOf(v, scopes[0])
 	}
 

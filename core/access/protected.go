@@ -4,7 +4,6 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/weir-store/weir/core/datapath"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
@@ -142,7 +141,7 @@ func (j *evaluator) protectionsIn(r op.Request, h *objects.Header, home urn.ID) 
 	for _, rule := range slices.Concat(p.always, slices.Concat(p.ways...)) {
 		for _, path := range rule.Paths {
 			state.Charge(j.view, 4*state.StepWork+len(path)*state.ByteWork)
-			if !h.IsFile() || slices.ContainsFunc(op.Readings(j.view, path), inMetadata) { // as for redaction
+			if !h.IsFile() || slices.ContainsFunc(op.Readings(j.view, path), objects.InMetadata) { // as for redaction
 				p.paths = append(p.paths, path)
 			}
 		}
@@ -151,8 +150,6 @@ func (j *evaluator) protectionsIn(r op.Request, h *objects.Header, home urn.ID) 
 	p.paths = slicesx.SortUnique(p.paths)
 	return p
 }
-
-func inMetadata(path datapath.Path) bool { return path[0].Name == objects.MemberMetadata }
 
 // protectedWays returns protections.ways.
 func (j *evaluator) protectedWays(q rules.Request, r op.Request) (ways [][]rules.Protection) {

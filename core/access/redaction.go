@@ -153,7 +153,12 @@ func (m *masker) mask(h *objects.Header, ways []op.Reason) *redaction.Mask {
 	var each [][]redaction.Rule
 	switch {
 	case m.owns(h):
-		each = append(each, m.redactions.OfOwner(&q, h.OrgID, m.distinctRoles))
+		org := h.OrgID
+		if m.action == "projection" && h.Version == 1 && h.CreatedAt == m.at { // the command has just sent the content
+			org = ""
+		}
+
+		each = append(each, m.redactions.OfOwner(&q, org, m.distinctRoles))
 		ways = nil
 	case len(ways) == 0:
 		ways = []op.Reason{{}}

@@ -13,6 +13,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage"
 	"github.com/weir-store/weir/storage/key"
@@ -46,7 +47,10 @@ func (l *testLog) catalog() *op.Catalog {
 		Op      op.Wiring      `wiring:"optional"`
 		Objects objects.Wiring `wiring:"optional"`
 		Audit   Wiring
-	}{Op: op.Wiring{Authorizer: access.Authorizer{}}, Audit: Wiring{Discarding: []func(*op.Tx, *chain.Entry){indexDiscarded}}}
+	}{
+		Op:    op.Wiring{Authorizer: access.Authorizer{}, InFrozenOrg: tenancy.InFrozenOrg, OrgOfScope: tenancy.OrgOfScope},
+		Audit: Wiring{Discarding: []func(*op.Tx, *chain.Entry){indexDiscarded}},
+	}
 	c, err := op.NewWiredCatalog(wiring, &l.layer)
 	if err != nil {
 		l.t.Fatal(err)

@@ -37,6 +37,6 @@ func (c *checkRun) warnOfGuard(id urn.ID, found []op.GuardFinding) {
 	c.Budget = max(c.Budget-rowsPerGuard, 0)
 
 	for _, x := range found {
-		c.result.warning(string(id) + ": " + x.Detail + "; " + x.Fix + " (" + x.Code + ")")
+		c.result.warning(string(id) + ": " + x.Warning() + " (" + x.Code + ")")
 	}
 }

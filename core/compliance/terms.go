@@ -10,13 +10,9 @@ import (
 
 // checkRuleTerms warns of active rules that have findings.
 func checkRuleTerms(c *checkRun) bool {
-	examine := guards.ExamineRules(c.v)
-
 	return c.walk(c.v, []key.Space{key.Rule}, func(k key.Key, _ []byte, _ any) {
 		id := state.TailID(urn.PrefixRule, k)
-		for _, x := range examine(id) {
-			c.result.warning(string(id) + ": " + x.Detail + "; " + x.Fix + " (" + x.Code + ")")
-		}
+		c.warnOfGuard(id, guards.ExamineRules(c.v)(id))
 	})
 }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/datapath"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/registry/contract"
@@ -28,6 +29,8 @@ type fields struct {
 	// that is not among them is suspicious only if a similar one is.
 	declared bool
 	budget   searchBudget
+	// size is the memory of the parsed schemas and objects.
+	size int
 	// paths caches the result of knownPaths.
 	paths [][]string
 }
@@ -51,6 +54,7 @@ func declaredFields(v *op.View, typ string, contracts []*contract.Contract) *fie
 	f := &fields{typ: typ, root: &fieldNode{}}
 	for _, c := range contracts {
 		f.root.schemas = append(f.root.schemas, schemaOf(v, c))
+		f.size += canon.ParsedSize(c.Schema)
 	}
 
 	f.root.expand(&f.budget)
@@ -61,7 +65,9 @@ func declaredFields(v *op.View, typ string, contracts []*contract.Contract) *fie
 
 // sampledFields returns the fields in a sample of the objects of a type.
 func sampledFields(v *op.View, typ string) *fields {
-	return &fields{typ: typ, root: &fieldNode{values: sampleOf(v, typ)}}
+	sample, size := sampleOf(v, typ)
+
+	return &fields{typ: typ, root: &fieldNode{values: sample}, size: size}
 }
 
 func fieldsOfAllTypes(v *op.View, org urn.ID) *fields {
@@ -76,6 +82,7 @@ func fieldsOfAllTypes(v *op.View, org urn.ID) *fields {
 			}
 
 			f.root.schemas = append(f.root.schemas, schemaOf(v, c))
+			f.size += canon.ParsedSize(c.Schema)
 		}
 	}
 

@@ -26,8 +26,8 @@ func Examiners() []op.Examiner {
 	return slices.Concat(shareExaminers(), []op.Examiner{
 		examine(contract.Set, ofContractSet),
 		examine(unique.Create, ofUniqueCreate),
-		examine(rules.Create, ofChangedRule[rules.CreateInput]),
-		examine(rules.Update, ofChangedRule[rules.UpdateInput]),
+		examine(rules.Create, ofRuleCreate),
+		examine(rules.Update, ofRuleUpdate),
 		examine(rules.Bind, ofBinding),
 		examine(quota.Set, ofQuotas),
 		examine(ratelimit.Set, ofLimit),

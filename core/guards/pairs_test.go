@@ -93,6 +93,7 @@ var pairCalls = []pairCall{
 	{"scope_modify", "zoe", aboutTeam, `scope.update {"id":"$team","name":"Crew"}`, ""},
 	{"lifecycle_change", "una", aboutTeam, `scope.freeze {"id":"$team"}`, ""},
 	{"scope_dissolve", "una", aboutTeam, `scope.archive {"id":"$team"}`, ""},
+	{"env_spawn", "otto", aboutOrg, `environment.create {"name":"try"}`, ""},
 	{"secret_create", "zoe", aboutTeam, `secret.create {"name":"db","value":"correct horse","scope_id":"$team"}`, ""},
 	{"secret_read", "zoe", `"object_type":"secret",` + aboutTeam, `secret.reveal {"id":"$db"}`, newSecret},
 	{
@@ -114,7 +115,9 @@ var pairTargets = []string{
 	`"targets":[{"target_type":"scope","target_id":"$org"}],"effects":false`,
 }
 
-var pairConditions = []string{"", `,"object_type":"note"`, `,"role":["owner","admin","member"]`}
+var pairConditions = []string{
+	"", `,"object_type":"note"`, `,"role":["owner","admin","member"]`, `,"role":"admin"`, `,"scope_id":"$team"`,
+}
 
 // For each action, target and kind of condition, rule.evaluate predicts the real call. If the table of actions has the
 // pair as one that denies nothing, the call succeeds.
@@ -183,7 +186,7 @@ func (c pairCall) compare(t *testing.T, caller, fields string) {
 // something else.
 func (c pairCall) wouldBeCovered(fields string) bool {
 	throughScope := strings.Contains(fields, `"scope"`) && !strings.Contains(fields, `"reach"`)
-	if strings.Contains(fields, `"role"`) || throughScope {
+	if strings.Contains(fields, `"role"`) || strings.Contains(fields, `"scope_id"`) || throughScope {
 		return false
 	}
 

@@ -29,6 +29,10 @@ type ruleExaminer struct {
 	// fields and types cache the results of fieldsOf and ofType, which many rules share.
 	fields map[typeIn]*fields
 	types  map[typeIn][]finding
+	// cached is the memory of fields, and parsed that of all values that it ever had.
+	cached, parsed int
+	// stages caches the result of visibleStages.
+	stages []string
 }
 
 // typeIn is an object type in an organization, or in the cluster.
@@ -45,17 +49,43 @@ func newRuleExaminer(v *op.View) *ruleExaminer {
 func ExamineRules(v *op.View) func(id urn.ID) []finding {
 	e := newRuleExaminer(v)
 
-	return func(id urn.ID) []finding { return e.examine(id, nil) }
+	return func(id urn.ID) []finding {
+		if stored, ok := rules.FindStored(v, id); ok && stored.IsReadable(v) {
+			return e.examine(newExaminedRule(v, stored))
+		}
+
+		return nil
+	}
 }
 
-// ofChangedRule returns the findings of the rule in the output of a command.
-func ofChangedRule[In any](v *op.View, _ In, out rules.Rule) []finding {
-	return ExamineRules(v)(out.ID)
+// The examiners of commands do not ask whether the caller may read the rule. It has just changed it, and the rule itself
+// can deny that.
+
+func ofRuleCreate(v *op.View, in rules.CreateInput, out rules.Rule) []finding {
+	return ofChangedRule(v, out.ID, func(r *examinedRule) { r.written, _ = canon.Parse(in.Conditions) })
 }
 
-// ofBinding returns the findings of a rule at one of its targets.
+func ofRuleUpdate(v *op.View, in rules.UpdateInput, out rules.Rule) []finding {
+	return ofChangedRule(v, out.ID, func(r *examinedRule) { r.written, _ = canon.Parse(in.Conditions) })
+}
+
 func ofBinding(v *op.View, _ rules.BindInput, b rules.Binding) []finding {
-	return newRuleExaminer(v).examine(b.RuleID, &rules.Target{TargetType: b.TargetType, TargetID: b.TargetID})
+	return ofChangedRule(v, b.RuleID, func(r *examinedRule) {
+		r.only = &rules.Target{TargetType: b.TargetType, TargetID: b.TargetID}
+	})
+}
+
+// ofChangedRule returns the findings of a rule, after describe has added the properties of the call.
+func ofChangedRule(v *op.View, id urn.ID, describe func(r *examinedRule)) []finding {
+	stored, ok := rules.FindStored(v, id)
+	if !ok {
+		return nil
+	}
+
+	r := newExaminedRule(v, stored)
+	describe(r)
+
+	return newRuleExaminer(v).examine(r)
 }
 
 // examinedRule is a rule with its parsed conditions, and the targets that are examined.
@@ -63,6 +93,10 @@ type examinedRule struct {
 	*rules.Stored
 	conditions canon.Value
 	targets    []rules.Target
+	// written has the conditions of the call, if any, whose lists are not sorted.
+	written canon.Value
+	// only, unless nil, is the one target whose findings are wanted.
+	only *rules.Target
 	// targetPointer is the place of the targets in the input.
 	targetPointer string
 }
@@ -85,24 +119,25 @@ func (r *examinedRule) values(condition string) []string {
 	return slicesx.Map(value.Elems, func(e canon.Value) string { return e.Text })
 }
 
-// pointer returns the JSON Pointer of one of the values of a condition.
+// pointer returns the JSON Pointer of one of the values of a condition. The node has sorted the actions of a call.
 func (r *examinedRule) pointer(condition string, i int) string {
-	if value, _ := r.conditions.Get(condition); value.Kind != canon.Array {
+	list, written := r.written.Get(condition)
+	if !written {
+		list, _ = r.conditions.Get(condition)
+	}
+
+	value := r.values(condition)[i]
+	at := slices.IndexFunc(list.Elems, func(e canon.Value) bool { return e.Text == value })
+	if at < 0 || condition == "action" {
 		return "/conditions/" + condition
 	}
 
-	return "/conditions/" + condition + "/" + strconv.Itoa(i)
+	return "/conditions/" + condition + "/" + strconv.Itoa(at)
 }
 
-// examine returns the findings of a rule at all of its targets, or only at one.
-func (e *ruleExaminer) examine(id urn.ID, only *rules.Target) []finding {
-	stored, ok := rules.FindStored(e.v, id)
-	if !ok {
-		return nil
-	}
-
-	r := newExaminedRule(e.v, stored)
-	all := slices.Concat(e.ofTerms(r), e.ofPaths(r), e.ofConditionTypes(r), ofReach(r))
+// examine returns the findings of a rule.
+func (e *ruleExaminer) examine(r *examinedRule) []finding {
+	all := slices.Concat(e.ofTerms(r), e.ofPaths(r), e.ofConditionTypes(r), e.ofStages(r), ofReach(r))
 	if len(r.targets) == 0 && r.Type != typeFlag {
 		all = append(all, finding{
 			Code: "rule-unbound", Pointer: r.targetPointer,
@@ -111,8 +146,8 @@ func (e *ruleExaminer) examine(id urn.ID, only *rules.Target) []finding {
 		})
 	}
 
-	if only != nil {
-		r.targets = []rules.Target{*only}
+	if r.only != nil {
+		r.targets = []rules.Target{*r.only}
 		r.targetPointer = "/target_id"
 	}
 

@@ -19,7 +19,7 @@ import (
 // rulePath is a path that a rule hides or protects, with its place in the input.
 type rulePath struct{ text, pointer string }
 
-// paths returns the paths that a rule hides or protects, except those for the metadata of files.
+// paths returns the paths that a rule hides or protects.
 func (r *examinedRule) paths() (all []rulePath) {
 	if r.ControlsAccess() {
 		for i, text := range r.values("paths") {
@@ -34,11 +34,12 @@ func (r *examinedRule) paths() (all []rulePath) {
 		}
 	}
 
-	inMetadata := func(path datapath.Path) bool { return path[0].Name == objects.MemberMetadata }
+	return all
+}
 
-	return slices.DeleteFunc(all, func(p rulePath) bool {
-		return slices.ContainsFunc(datapath.Readings(p.text), inMetadata)
-	})
+// mayBeForFiles reports whether a path can be meant for the metadata of files, since the objects have no such field.
+func (f *fields) mayBeForFiles(p rulePath) bool {
+	return slices.ContainsFunc(datapath.Readings(p.text), objects.InMetadata) && !f.has(datapath.Of(objects.MemberMetadata))
 }
 
 // typesOf returns the types of the objects that a rule covers. The empty one stands for all.
@@ -60,17 +61,46 @@ func (e *ruleExaminer) typesOf(r *examinedRule) []string {
 	return slicesx.SortUnique(all)
 }
 
-// ofPaths returns a finding for each path of a rule that leads to no field.
+// ofPaths returns a finding for each path of a rule that leads to a field in none of its types.
 func (e *ruleExaminer) ofPaths(r *examinedRule) (all []finding) {
 	paths := r.paths()
 	if len(paths) == 0 {
 		return nil
 	}
 
-	types := e.typesOf(r)
+	// undeclared has the findings of each path in the last type. A path is possible or known if it is so in any type.
+	undeclared := make([][]finding, len(paths))
+	possible := make([]bool, len(paths))
+	known := make([]bool, len(paths))
+
 	org := e.orgOf(r)
-	for _, p := range paths {
-		found := e.ofPath(p, types, org)
+	for _, typ := range e.typesOf(r) {
+		f, ok := e.fieldsOf(typeIn{typ, org})
+		if !ok {
+			return []finding{{
+				Code: "not-examined", Pointer: "/conditions",
+				Detail: "the call has reached its limit before the paths of the rule were compared with the data",
+				Fix:    "ask for fewer rules at a time, or split the rule by type",
+			}}
+		}
+
+		for i, p := range paths {
+			undeclared[i] = f.ofRulePath(p)
+			possible[i] = possible[i] || undeclared[i] == nil
+			known[i] = known[i] || slices.ContainsFunc(datapath.Readings(p.text), f.has)
+		}
+	}
+
+	for i, p := range paths {
+		var found []finding
+		if !possible[i] {
+			found = undeclared[i]
+		}
+
+		if found == nil && !known[i] {
+			found = ofNotation(p)
+		}
+
 		if found == nil && r.Type == rules.TypeRedaction {
 			found = ofLiteralPath(e.v, p)
 		}
@@ -81,51 +111,63 @@ func (e *ruleExaminer) ofPaths(r *examinedRule) (all []finding) {
 	return all
 }
 
-// ofPath returns a finding unless one of some types can have a field at the path.
-func (e *ruleExaminer) ofPath(p rulePath, types []string, org urn.ID) (found []finding) {
-	readings := datapath.Readings(p.text)
-	for _, typ := range types {
-		if typ == objects.FileType {
-			found = []finding{{
-				Code: "path-undeclared", Pointer: p.pointer,
-				Detail: "rules cover only the metadata of a file", Fix: "write a path that begins with data.metadata",
-			}}
-			continue
-		}
-
-		f := e.fieldsOf(typeIn{typ, org})
-		if found = f.check(readings, p.pointer); found != nil {
-			continue
-		}
-
-		if slices.ContainsFunc(readings, f.has) {
-			return nil
-		}
-
-		break
+// ofRulePath returns a finding unless an object or one of its files can have a field at a path.
+func (f *fields) ofRulePath(p rulePath) []finding {
+	if f.mayBeForFiles(p) {
+		return nil
 	}
 
-	if found != nil {
-		return found
+	if f.typ == objects.FileType {
+		return []finding{{
+			Code: "path-undeclared", Pointer: p.pointer,
+			Detail: "rules cover only the metadata of a file", Fix: "write a path that begins with data.metadata",
+		}}
 	}
 
-	return ofNotation(p, readings[len(readings)-1])
+	return f.check(datapath.Readings(p.text), p.pointer)
 }
 
-func (e *ruleExaminer) fieldsOf(t typeIn) *fields {
-	if e.fields[t] == nil {
-		e.fields[t] = fieldsOf(e.v, t.typ, t.org)
+// An examiner keeps this many bytes of parsed schemas and objects, and parses at most that many.
+const (
+	maxCachedFields = 16 << 20
+	maxParsedFields = 1 << 30
+)
+
+// fieldsOf returns the fields of a type, or false if the examiner has parsed too much.
+func (e *ruleExaminer) fieldsOf(t typeIn) (*fields, bool) {
+	if f := e.fields[t]; f != nil {
+		return f, true
 	}
 
-	return e.fields[t]
+	if e.parsed > maxParsedFields {
+		return nil, false
+	}
+
+	if e.cached > maxCachedFields {
+		clear(e.fields)
+		e.cached = 0
+	}
+
+	f := &fields{typ: t.typ, root: &fieldNode{}}
+	if t.typ != objects.FileType {
+		f = fieldsOf(e.v, t.typ, t.org)
+	}
+
+	e.fields[t] = f
+	e.cached += f.size
+	e.parsed += f.size
+	op.TurnOf(e.v).Use(e.cached)
+
+	return f, true
 }
 
 // has reports whether a path leads to a known field.
 func (f *fields) has(path datapath.Path) bool { return len(f.follow(path.Names())) > len(path) }
 
 // ofNotation returns a finding for a path of an unknown field that looks like another notation.
-func ofNotation(p rulePath, path datapath.Path) []finding {
-	names := path.Names()
+func ofNotation(p rulePath) []finding {
+	readings := datapath.Readings(p.text)
+	names := readings[len(readings)-1].Names()
 	isIndex := func(name string) bool { return strings.Trim(name, "0123456789") == "" }
 
 	var problem string
@@ -167,16 +209,13 @@ func ofLiteralPath(v *op.View, p rulePath) []finding {
 	}}
 }
 
-// examinedRules is the number of rules that contract.set looks at.
-const examinedRules = 10_000
-
 // rulesWithUndeclaredPaths returns a finding for each path of a rule that a new contract does not declare. f has its
 // fields.
 func rulesWithUndeclaredPaths(v *op.View, typ string, org urn.ID, f *fields) (all []finding) {
 	e := newRuleExaminer(v)
 	earlier := earlierFields(v, typ, org)
 
-	for _, stored := range rules.WithPaths(v, examinedRules) {
+	for _, stored := range rules.WithPaths(v, typ, org) {
 		r := newExaminedRule(v, stored)
 		types := e.typesOf(r)
 		if of := e.orgOf(r); org != "" && of != "" && of != org {
@@ -191,7 +230,8 @@ func rulesWithUndeclaredPaths(v *op.View, typ string, org urn.ID, f *fields) (al
 			readings := datapath.Readings(p.text)
 
 			// In a rule for several types, the path may be meant for another one.
-			isMeant := slices.Equal(types, []string{typ}) || slices.ContainsFunc(readings, earlier.has)
+			isMeant := slices.Equal(types, []string{typ}) && !f.mayBeForFiles(p)
+			isMeant = isMeant || slices.ContainsFunc(readings, earlier.has)
 			if isMeant && f.check(readings, "") != nil && len(all) < maxRuleFindings {
 				all = append(all, finding{
 					Code: "guard-path-undeclared", Pointer: "/schema",

@@ -84,10 +84,10 @@ func newestObjects(v *op.View, typ string, limit int) iter.Seq[*objects.Header] 
 }
 
 // sampleOf returns the data of some objects of a type, as the caller reads them. No read is recorded, so it leaves out
-// the objects and the callers whose reads must be.
-func sampleOf(v *op.View, typ string) (sample []canon.Value) {
+// the objects and the callers whose reads must be. size is the memory of the sample.
+func sampleOf(v *op.View, typ string) (sample []canon.Value, size int) {
 	if v.Branch() != "" || v.Caller.Agent != nil || v.Caller.Impersonation != nil {
-		return nil
+		return nil, 0
 	}
 
 	room := sampledBytes
@@ -103,10 +103,14 @@ func sampleOf(v *op.View, typ string) (sample []canon.Value) {
 
 		// Without Verbatim, the rehearsal of a strict call would get a reference in place of sealed content.
 		room -= int(x.Size)
-		if data, f := canon.Parse(x.Output(v, objects.Recipient{Verbatim: true}).Data); f == nil {
+		text := x.Output(v, objects.Recipient{Verbatim: true}).Data
+		size += canon.ParsedSize(text)
+		op.TurnOf(v).Use(size)
+
+		if data, f := canon.Parse(text); f == nil {
 			sample = append(sample, data)
 		}
 	}
 
-	return sample
+	return sample, size
 }

@@ -16,6 +16,9 @@ import (
 // MemberMetadata is the member of the data of a file that its writers choose freely.
 const MemberMetadata = "metadata"
 
+// InMetadata reports whether a path leads into MemberMetadata.
+func InMetadata(path datapath.Path) bool { return path[0].Name == MemberMetadata }
+
 // ChangedPaths returns the paths in a list to which the change gives another value, for a check of Wiring.AfterStore. With asNew, it
 // returns the paths that the content has.
 //

@@ -153,10 +153,12 @@ func (h *Header) checkCondition(tx *op.Tx, filter, data op.Text, mask *redaction
 			return nil, op.Refusal{Fault: f}
 		}
 
+		// Earlier releases take any value for a match. Their commands also miss some paths that a query hides.
+		if !feature.HiddenConditions.Enabled(tx) && (condition.IsAffectedBy(mask) || condition.IsAffectedBy(r.View.Mask(id))) {
+			return nil, op.Refusal{Fault: hiddenPart("if")}
+		}
+
 		if condition.IsAffectedBy(mask) {
-			if !feature.HiddenConditions.Enabled(tx) { // earlier releases take any value for a match
-				return nil, op.Refusal{Fault: hiddenPart("if")}
-			}
 			return []byte(hiddenCondition), nil
 		}
 

@@ -2,6 +2,7 @@ package rules
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -20,6 +21,8 @@ type Placement struct {
 	WholeOrg, CallsOnly bool
 	// ByType reports the condition object_type, ByScope the condition role or scope_id, ByStage stage and ByPaths paths.
 	ByType, ByScope, ByStage, ByPaths bool
+	// OnlyBelow reports that the condition scope_id omits the organization of a rule with WholeOrg.
+	OnlyBelow bool
 }
 
 // placement returns the Placement of the rule at a target.
@@ -33,6 +36,7 @@ func (r *row) placement(v state.View, t target) Placement {
 	if t.kind == TargetScope {
 		p.ScopeKind = state.OrZero(tenancy.Find(v, urn.ID(t.id))).Kind
 		p.WholeOrg = r.Body.WholeOrg && p.ScopeKind == tenancy.KindOrg
+		p.OnlyBelow = p.WholeOrg && r.has(attrScopeID) && !slices.Contains(r.Body.When.values(attrScopeID), t.id)
 	}
 
 	return p
@@ -130,6 +134,8 @@ func (a Action) subjectsOfScope(p Placement) Subject {
 	inOrg := a.InOrg && (!p.CallsOnly || p.ByPaths)
 
 	switch {
+	case p.OnlyBelow:
+		return all
 	case p.WholeOrg, p.ScopeKind == tenancy.KindOrg && inOrg:
 		return all | OnOrg | OnOwnObject | OnNewObject
 	case p.ScopeKind == tenancy.KindOrg:

@@ -70,34 +70,37 @@ func EvaluateAll(v *op.View, r Request, s Situation) []Judged {
 
 	found := candidates{isMember: s.IsMember, isEffect: r.Effect}
 	action := ActionIn(v, r.Action)
-	found.enforces = func(rule *row, t target) bool {
-		p := rule.placement(v, t)
-		return action.DeniesCaller(p) || action.Denies(p, s.On&(action.On|action.Also))
+	enforcedOn := func(on Subject) enforcement {
+		return func(rule *row, t target) bool {
+			p := rule.placement(v, t)
+			return action.DeniesCaller(p) || action.Denies(p, on&s.On&(action.On|action.Also))
+		}
 	}
 
 	for _, t := range b.targets(&r) {
-		found.add(b.withoutOwn(&r, slices.Clone(b.rules(t))), t, places)
+		found.add(b.withoutOwn(&r, slices.Clone(b.rules(t))), t, places, enforcedOn(AnySubject))
 	}
 
 	org := target{TargetScope, string(s.Org.Scope)}
-	inOrg := place{facts: in(s.Org).facts}
+	inOrg := []place{{facts: in(s.Org).facts}}
 	for _, rule := range b.rules(org) {
+		list := []*row{rule}
 		switch {
 		case rule.Body.WholeOrg:
-			found.add([]*row{rule}, org, append([]place{inOrg}, places[1:]...))
+			found.add(list, org, inOrg, enforcedOn(AnySubject))
+			if len(s.Scopes) > 0 {
+				found.add(list, org, places[1:], enforcedOn(OnObject|OnScope|OnSecret))
+			}
 		case rule.has(attrPaths):
-			found.add([]*row{rule}, org, []place{inOrg})
+			found.add(list, org, inOrg, enforcedOn(AnySubject))
 		case s.InOrg && rule.has(attrAction) && !rule.Body.CallsOnly:
-			asInOrg := found
-			asInOrg.enforces = func(*row, target) bool { return true }
-			asInOrg.add([]*row{rule}, org, []place{inOrg})
-			found.all = asInOrg.all
+			found.add(list, org, inOrg, func(*row, target) bool { return true })
 		}
 	}
 
 	for i, scope := range s.Scopes {
 		t := target{TargetScope, string(scope.Scope)}
-		found.add(b.rules(t), t, places[i+1:i+2])
+		found.add(b.rules(t), t, places[i+1:i+2], enforcedOn(AnySubject))
 	}
 
 	slices.SortFunc(found.all, func(a, b candidate) int { return compareRules(a.row, b.row) })
@@ -134,14 +137,16 @@ type candidate struct {
 type candidates struct {
 	all      []candidate
 	isMember func(scope urn.ID) bool
-	// enforces reports whether a rule can deny the request from a target. isEffect is Request.Effect.
-	enforces func(r *row, t target) bool
+	// isEffect is Request.Effect.
 	isEffect bool
 }
 
+// enforcement reports whether a rule can deny the request from a target.
+type enforcement func(r *row, t target) bool
+
 // add evaluates the rules of a target. For each rule, it keeps the first facts that match,
 // otherwise the last ones.
-func (cs *candidates) add(list []*row, t target, places []place) {
+func (cs *candidates) add(list []*row, t target, places []place, enforces enforcement) {
 	for _, r := range list {
 		c := candidate{row: r, to: t}
 		var memberships []string
@@ -152,7 +157,7 @@ func (cs *candidates) add(list []*row, t target, places []place) {
 		for _, c.place = range places {
 			c.facts[attrUnlessMemberOf] = memberships
 			if r.Body.When.hold(&c.facts) {
-				c.exemption = cs.exemption(r, t)
+				c.exemption = cs.exemption(r, t, enforces)
 				c.matched = c.exemption == ""
 				break
 			}
@@ -169,12 +174,12 @@ func (cs *candidates) add(list []*row, t target, places []place) {
 }
 
 // exemption returns the reason why a rule whose conditions hold does not apply, or "".
-func (cs *candidates) exemption(r *row, t target) string {
+func (cs *candidates) exemption(r *row, t target, enforces enforcement) string {
 	if cs.isEffect && r.Body.CallsOnly {
 		return "the action is only an effect of the call, and the rule has effects: false"
 	}
 
-	if !cs.enforces(r, t) {
+	if !enforces(r, t) {
 		return "the conditions match, but such a rule cannot deny this call from a target of the type " + t.kind
 	}
 

@@ -12,6 +12,7 @@ import (
 	"github.com/weir-store/weir/core/rules/redaction"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy/org"
+	"github.com/weir-store/weir/core/urn"
 )
 
 // The owner of an object can create rules for it. If the object belongs to an organization, these rules must not
@@ -73,6 +74,24 @@ func (r *row) checkHidden(tx *op.Tx, hidden []redaction.Field) *fault.Fault {
 
 			return fault.New(fault.PermissionDenied, "%s", hidesProtected).
 				At(fault.Item{Pointer: pointer, Code: "protected", Detail: "is protected by a rule"})
+		}
+	}
+
+	return nil
+}
+
+// HidesAny is the objects.Check.Applies of CheckAdopted.
+func HidesAny(v state.View, _ string, _ urn.ID) bool { return Redacts(v) }
+
+// CheckAdopted applies checkHidden to the rules of an object that enters an organization.
+func CheckAdopted(tx *op.Tx, c *objects.Mutation) error {
+	if c.Before.OrgID == c.After.OrgID { // a rollback to data from before the adoption
+		return nil
+	}
+
+	for _, r := range boundRules(tx, target{TargetObject, string(c.After.ID)}, true) {
+		if f := r.checkHidden(tx, nil); f != nil {
+			return f
 		}
 	}
 

@@ -129,7 +129,19 @@ func LoadRedactions(v state.View) *Redactions {
 func (d *Redactions) OfOwner(r *Request, org urn.ID, roles func(scope urn.ID) []string) []redaction.Rule {
 	found := matching(nil, d.book.rules(target{TargetPrincipal, string(r.Principal)}), new(r.facts()))
 
-	return d.withReaching(found, r, org, roles)
+	all := d.withReaching(found, r, org, roles)
+	if !slices.Contains([]string{"projection", "tuple_create", "share_create"}, r.Action) {
+		return all
+	}
+
+	// A new way of access reveals nothing that a rule hides from all readers.
+	hidesFromAll := func(x redaction.Rule) bool {
+		return slices.ContainsFunc(d.book.reaching(org), func(rule *row) bool {
+			return rule.ID == x.ID && !rule.has(attrRole) && !rule.has(attrPrincipalKind)
+		})
+	}
+
+	return slices.DeleteFunc(all, hidesFromAll)
 }
 
 // withReaching appends the rules with ReachOrganization that match the reader's role in an organization.

@@ -1,8 +1,11 @@
 package rules
 
 import (
+	"slices"
+
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -45,27 +48,52 @@ func (s *Stored) IsBoundTo(v state.View, t Target) bool {
 // MaxCount returns the limit of a quota rule that is Parsed.
 func (s *Stored) MaxCount() int64 { return s.row.Body.Quota.Max }
 
-// FindStored returns an active rule if the caller may read it.
-func FindStored(v *op.View, id urn.ID) (*Stored, bool) {
+// IsReadable reports whether the caller may read the rule.
+func (s *Stored) IsReadable(v *op.View) bool { return s.row.readable(v) }
+
+// FindStored returns an active rule, without checking access.
+func FindStored(v state.View, id urn.ID) (*Stored, bool) {
 	r, ok := find(v, id)
-	if !ok || r.Lifecycle != Active || !r.readable(v) {
+	if !ok || r.Lifecycle != Active {
 		return nil, false
 	}
 
 	return r.stored(), true
 }
 
-// WithPaths returns the active rules that hide or protect paths and that the caller may read, among the first ones of a
-// list.
-func WithPaths(v *op.View, examined int) (all []*Stored) {
-	for r := range byPriority.Under(v) {
-		examined--
-		if examined < 0 {
-			break
+// WithPaths returns the active rules that hide or protect paths, that the caller may read, and that can apply to a type.
+// For an organization, these are bound to the type, to the organization or to a scope below it. For the cluster, whose
+// administrators see all rules, they can have any target.
+func WithPaths(v *op.View, typ string, org urn.ID) (all []*Stored) {
+	seen := map[urn.ID]bool{}
+	add := func(r *row) {
+		if (r.hides() || r.protects()) && !seen[r.ID] && r.readable(v) {
+			seen[r.ID] = true
+			all = append(all, r.stored())
+		}
+	}
+
+	if org == "" {
+		for r := range byPriority.Under(v) {
+			add(r)
 		}
 
-		if (r.hides() || r.protects()) && r.readable(v) {
-			all = append(all, r.stored())
+		return all
+	}
+
+	pending := []target{{TargetObjectType, typ}, {TargetScope, string(org)}}
+	for ; len(pending) > 0; pending = pending[1:] {
+		t := pending[0]
+		for _, r := range slices.Concat(boundRules(v, t, false), boundRules(v, t, true)) {
+			add(r)
+		}
+
+		if t.kind != TargetScope {
+			continue
+		}
+
+		for child := range tenancy.Below(v, urn.ID(t.id), "").Each {
+			pending = append(pending, target{TargetScope, string(child.ID)})
 		}
 	}
 

@@ -169,7 +169,8 @@ func (in *ResolveInput) checkPolicies(h *holder, r *reference.Row, s *Row) *op.A
 // scope of the secret or the scope of the call.
 func (s *Row) checkRules(v *op.View, action string, scope urn.ID) *op.AccessDenied {
 	for _, id := range [...]urn.ID{s.ScopeID, scope} {
-		if d, ok := errors.AsType[*op.AccessDenied](v.CheckRules(action, op.Target{Entity: op.EntityScope, ID: id, Type: Entity})); ok {
+		target := op.Target{Entity: op.EntityScope, ID: id, Type: Entity, OrgID: s.OrgID}
+		if d, ok := errors.AsType[*op.AccessDenied](v.CheckRules(action, target)); ok {
 			d.Target, d.Metadata = Target(s.ID), reason("rule")
 			return d
 		}

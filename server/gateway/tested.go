@@ -37,7 +37,7 @@ func (w *write) recordFailure(ctx context.Context, failure error) error {
 		return failure
 	}
 
-	if err := w.gateway.config.Log.Confirm(ctx); err != nil {
+	if err := w.awaitRefusingState(ctx); err != nil {
 		return err
 	}
 
@@ -46,6 +46,16 @@ func (w *write) recordFailure(ctx context.Context, failure error) error {
 	}
 
 	return failure
+}
+
+// awaitRefusingState waits for a state that has the read policies under which the command was refused. A rejection by
+// the log names its revision, so it needs no read round.
+func (w *write) awaitRefusingState(ctx context.Context) error {
+	if revision := w.command.rejectedAt; revision != 0 {
+		return w.gateway.config.Log.WaitRevision(ctx, revision)
+	}
+
+	return w.gateway.config.Log.Confirm(ctx)
 }
 
 // recordSuccess records the strict reads of a command that has succeeded. After an error the caller must not get

@@ -86,13 +86,11 @@ func withMistakes(command string) (all []string) {
 }
 
 // tryMistakes returns a script that tries the mistakes of each guard in a text before it creates that guard, and their
-// number. With --strict, a call that would warn fails and changes nothing.
+// number. With --strict, a call that would warn fails and changes nothing, and the guard itself must pass.
 func tryMistakes(script, text string) (edited string, tried int) {
+	done := 0
 	for _, command := range guardCommand.FindAllString(text, -1) {
-		at := strings.Index(script, command)
-		if at < 0 {
-			continue // it is in a sentence
-		}
+		at := done + strings.Index(script[done:], command)
 
 		var trials strings.Builder
 		for _, variant := range withMistakes(command) {
@@ -102,7 +100,8 @@ func tryMistakes(script, text string) (edited string, tried int) {
 		}
 
 		line := strings.LastIndex(script[:at], "\n") + 1
-		script = script[:line] + trials.String() + script[line:]
+		script = script[:line] + trials.String() + script[line:at] + command + " --strict " + script[at+len(command):]
+		done = at + trials.Len() + len(command)
 	}
 
 	return script, tried

@@ -28,7 +28,7 @@ func warnOfListed(c *cobra.Command, items []json.RawMessage) {
 		for _, x := range item.Findings {
 			if x.Pointer != nil {
 				name := cmp.Or(item.Name, item.Type, item.ID)
-				printWarning(c, fmt.Sprintf("%s: %s; %s (%s)", name, x.Detail, x.Fix, x.Code))
+				printWarning(c, fmt.Sprintf("%s: %s (%s)", name, x.Warning(), x.Code))
 			}
 		}
 	}

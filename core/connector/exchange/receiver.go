@@ -154,7 +154,7 @@ func (i *Import) supersedes(c *connector.Row, next *objects.Import, epoch uint64
 }
 
 func (r *receiver) denied(action string, i *objects.Import) bool {
-	target := op.Target{Entity: op.EntityObject, ID: i.ID, Type: i.Type}
+	target := op.Target{Entity: op.EntityObject, ID: i.ID, Type: i.Type, OrgID: i.OrgID}
 	_, denied := r.tx.Authorizer.DeniedByRule(r.tx, op.Request{Principal: i.OwnerID, Action: action, Target: target, Time: r.tx.Time()})
 	return denied
 }

@@ -30,6 +30,7 @@ func TestStoredRulesAreCorrected(t *testing.T) {
 		otto rule.bind {"id":"$own","target_type":"object","target_id":"$report"} -> findings.*.code~upgrade-pending
 		ada object.get {"id":"$report"} -> data.ssn=[REDACTED] data.status=[REDACTED]
 		ada object.patch {"id":"$report","patch":{"n":1}} -> data.ssn=1 data.status=approved
+		ada object.modify {"id":"$report","if":"data.ssn = '1'","set":{"n":1}} -> permission-denied
 		una rule.archive {"id":"$own"} -> not-found
 		root cluster.raise_level {"level":13}
 		ada object.patch {"id":"$report","patch":{"n":2}} -> data.ssn=[REDACTED] data.status=[REDACTED]
