@@ -141,9 +141,19 @@ func (in *RequestInput) judge(v *op.View) ([]rules.Judged, error) {
 	if in.about(v) != v.Caller.ID && !v.Caller.Holds(op.Administer) {
 		return nil, fault.New(fault.PermissionDenied, "only cluster administrators can evaluate rules for other principals")
 	}
-	if !ok || !in.known(v) {
+
+	if !ok {
 		return nil, op.NotFound()
 	}
+
+	if !in.known(v) {
+		if in.isPublicRead(v) { // no rule denies it, and the public may not see the others
+			return []rules.Judged{}, nil
+		}
+
+		return nil, op.NotFound()
+	}
+
 	if why := rules.UnknownAction(v, in.Action); why != "" {
 		return nil, fault.InvalidAs("/action", "unknown-action", why)
 	}
@@ -154,6 +164,15 @@ func (in *RequestInput) judge(v *op.View) ([]rules.Judged, error) {
 	}
 
 	return append([]rules.Judged{}, in.judgeSteps(v, p, r)...), nil
+}
+
+// isPublicRead reports whether the input asks about a read that public access allows the caller.
+func (in *RequestInput) isPublicRead(v *op.View) bool {
+	if in.Action != "read" || in.ObjectID == "" || len(in.ScopeIDs) > 0 || v.Past() {
+		return false
+	}
+
+	return v.WithPublicIn(op.AnyScope).Decide("read", op.Read, op.Object(in.ObjectID)).Allowed
 }
 
 func (in *RequestInput) asTarget() op.Target {
@@ -170,7 +189,7 @@ func (in *RequestInput) known(v *op.View) bool {
 		if v.Caller.Holds(op.Administer) {
 			return exists && v.InOrg(t)
 		}
-		d := v.WithPublicIn(op.AnyScope).Decide("read", op.Read, t)
+		d := v.Decide("read", op.Read, t)
 		return d.Visible || d.DeniedBy != ""
 	}
 	if in.ObjectID != "" {

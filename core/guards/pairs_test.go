@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/weir-store/weir/core/rules"
+	"github.com/weir-store/weir/tests/size"
 	"github.com/weir-store/weir/tests/testkit"
 	"github.com/weir-store/weir/tests/testkit/story"
 )
@@ -133,7 +134,7 @@ func TestEvaluateAgreesWithCalls(t *testing.T) {
 				}
 
 				for _, target := range pairTargets {
-					for _, condition := range pairConditions {
+					for _, condition := range size.Of(pairConditions[:1], pairConditions) {
 						c.compare(t, caller, fmt.Sprintf(`"conditions":{"action":%q%s},%s`, c.action, condition, target))
 					}
 				}

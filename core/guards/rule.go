@@ -58,8 +58,8 @@ func ExamineRules(v *op.View) func(id urn.ID) []finding {
 	}
 }
 
-// The examiners of commands do not ask whether the caller may read the rule. It has just changed it, and the rule itself
-// can deny that.
+// The examiners of commands do not ask whether the caller may read the rule. It has just changed it, and the rule
+// itself can deny that.
 
 func ofRuleCreate(v *op.View, in rules.CreateInput, out rules.Rule) []finding {
 	return ofChangedRule(v, out.ID, func(r *examinedRule) { r.written, _ = canon.Parse(in.Conditions) })

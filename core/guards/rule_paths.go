@@ -39,7 +39,9 @@ func (r *examinedRule) paths() (all []rulePath) {
 
 // mayBeForFiles reports whether a path can be meant for the metadata of files, since the objects have no such field.
 func (f *fields) mayBeForFiles(p rulePath) bool {
-	return slices.ContainsFunc(datapath.Readings(p.text), objects.InMetadata) && !f.has(datapath.Of(objects.MemberMetadata))
+	inMetadata := slices.ContainsFunc(datapath.Readings(p.text), objects.InMetadata)
+
+	return inMetadata && !f.has(datapath.Of(objects.MemberMetadata))
 }
 
 // typesOf returns the types of the objects that a rule covers. The empty one stands for all.

@@ -154,11 +154,12 @@ func (h *Header) checkCondition(tx *op.Tx, filter, data op.Text, mask *redaction
 		}
 
 		// Earlier releases take any value for a match. Their commands also miss some paths that a query hides.
-		if !feature.HiddenConditions.Enabled(tx) && (condition.IsAffectedBy(mask) || condition.IsAffectedBy(r.View.Mask(id))) {
+		isHidden := condition.IsAffectedBy(mask)
+		if !feature.HiddenConditions.Enabled(tx) && (isHidden || condition.IsAffectedBy(r.View.Mask(id))) {
 			return nil, op.Refusal{Fault: hiddenPart("if")}
 		}
 
-		if condition.IsAffectedBy(mask) {
+		if isHidden {
 			return []byte(hiddenCondition), nil
 		}
 

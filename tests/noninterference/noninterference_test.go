@@ -74,6 +74,7 @@ var neverSucceeds = map[string]string{
 	"only the receiver can answer":               "auth.register invitation.accept invitation.decline offer.accept offer.decline",
 	"the cluster has no partner and no provider": "connector.accept connector.invite oidc.start",
 	"the new owner must be an accepted member":   "inbox.transfer notification_rule.transfer schedule.transfer webhook.transfer",
+	"the successor must have accepted":           "membership.self_leave org.transfer_ownership",
 	"Dan has no approver and no worker":          "deployment.approve deployment.rollback",
 	"Dan's secrets have no findings":             "secret.dismiss",
 	"the type belongs to the cluster":            "tuple_rule.put",

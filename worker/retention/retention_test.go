@@ -55,7 +55,7 @@ func TestManyObjects(t *testing.T) {
 	after, _ := runner.Read(w.Gateway, audit.Size)
 	testkit.EqualText(t, after, entries)
 
-	testkit.Do(t, w.Admin(), rules.Archive.Call, rules.RuleInput(deletes))
+	testkit.Do(t, w.Admin(), rules.Archive.Call, rules.RuleInput{ID: deletes.ID})
 	w.Clock.Advance(retentiontest.Day + time.Hour)
 	step = w.Plan(purges)
 	testkit.Do(t, w.Alice, objects.Restore.Call, objects.RestoreInput{ID: old[3]})
