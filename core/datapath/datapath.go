@@ -127,7 +127,7 @@ func (s Syntax) cutName(text string) (name, rest string, problem Problem) {
 // cutQuoted returns the name between backquotes, in which a backquote is doubled.
 func cutQuoted(text string) (name, rest string, problem Problem) {
 	for rest = text; strings.HasPrefix(rest, "`"); {
-		closed := false
+		var closed bool
 		if _, rest, closed = strings.Cut(rest[1:], "`"); !closed {
 			return "", text, UnclosedQuote
 		}
@@ -191,7 +191,7 @@ func Readings(text string) (all []Path) {
 	}
 
 	filter, valid := Lenient.Parse(strings.TrimPrefix(text, Data+"."))
-	if valid && !(ok && slices.Equal(filter, literal)) {
+	if valid && (!ok || !slices.Equal(filter, literal)) {
 		all = append(all, filter)
 	}
 

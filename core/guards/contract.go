@@ -12,7 +12,7 @@ import (
 )
 
 // OfContract returns the findings of a contract that the caller may read. An archived one has none.
-func OfContract(v *op.View, c *contract.Contract) []finding { return ofContract(v, c, true) }
+func OfContract(v *op.View, c *contract.Contract) []op.GuardFinding { return ofContract(v, c, true) }
 
 // ofContractSet returns the findings of contract.set. They also cover the other guards that its schema affects.
 func ofContractSet(v *op.View, in contract.SetInput, out contract.Contract) []finding {

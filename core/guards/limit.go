@@ -72,7 +72,7 @@ func ofLimitedOperations(v *op.View, l ratelimit.Limit) []finding {
 	return []finding{{
 		Code: "limit-no-operation", Pointer: "/class",
 		Detail: fmt.Sprintf("no call of %s has the class %s, so the limit counts nothing", l.Operation, l.Class),
-		Fix:    fmt.Sprintf("omit class, or write %s", named[0].Class),
+		Fix:    "omit class, or write " + named[0].Class,
 	}}
 }
 

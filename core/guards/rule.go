@@ -1,7 +1,6 @@
 package guards
 
 import (
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -218,7 +217,7 @@ func (r *examinedRule) inertRedaction() finding {
 	fix := `add them, as in {"redactions": {"data.ssn": {}}}, or archive the rule`
 	for _, m := range r.conditions.Members {
 		if _, ok := similar.Closest(m.Name, []string{"redactions"}); ok {
-			fix = fmt.Sprintf("write redactions instead of %s", m.Name)
+			fix = "write redactions instead of " + m.Name
 		}
 	}
 

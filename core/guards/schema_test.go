@@ -33,7 +33,7 @@ func TestMistakesInSchemas(t *testing.T) {
 
 	const n = " /schema/properties/n/"
 	tests := []struct{ schema, want string }{
-		{`{"requried":["n"]}`, "keyword-unknown /schema/requried write required"},
+		{`{"rqeuired":["n"]}`, "keyword-unknown /schema/rqeuired write required"},
 		{`{"additionalproperties":false}`, "keyword-unknown /schema/additionalproperties write additionalProperties"},
 		{`{"total":{"type":"integer"}}`, "keyword-unknown /schema/total move it into properties"},
 		{`{"text":"string"}`, "keyword-unknown /schema/text move it into properties"},

@@ -10,7 +10,7 @@ import (
 )
 
 // OfUnique returns the findings of a unique constraint that the caller may read.
-func OfUnique(v *op.View, c *unique.Constraint) []finding {
+func OfUnique(v *op.View, c *unique.Constraint) []op.GuardFinding {
 	found := ofType(v, c.Type, c.OrgID, "/type")
 
 	f := fieldsOf(v, c.Type, c.OrgID)
@@ -23,7 +23,7 @@ func OfUnique(v *op.View, c *unique.Constraint) []finding {
 	if c.Status == unique.Failed {
 		found = append(found, finding{
 			Code:   "unique-failed",
-			Detail: fmt.Sprintf("the constraint refuses nothing, because its build has failed with the cause %s", c.Cause),
+			Detail: "the constraint refuses nothing, because its build has failed with the cause " + c.Cause,
 			Fix:    "remove the cause and create the constraint again, or delete it",
 		})
 	}

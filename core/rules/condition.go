@@ -220,7 +220,7 @@ func CheckProtectedPath(path string, level uint64) string {
 		return "must not begin with data.; write status instead of data.status"
 	case strings.HasPrefix(path, "/"):
 		return "must be a path such as status or address.city, and not a JSON Pointer"
-	case strings.Contains(path, ",") && !(readings && isFilterPath(path)):
+	case strings.Contains(path, ",") && (!readings || !isFilterPath(path)):
 		return `must be one path; list several as ["status", "price"]`
 	}
 

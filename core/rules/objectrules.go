@@ -22,7 +22,8 @@ import (
 // another principal.
 func (r *Request) isRecovery(v state.View) bool {
 	recovers := slices.Contains([]string{"delete", "restore", "rollback", objects.ActionPurge}, r.Action)
-	if !recovers && !(r.Effect && r.Action == "update") {
+	rollsBack := r.Effect && r.Action == "update"
+	if !recovers && !rollsBack {
 		return false
 	}
 

@@ -29,7 +29,7 @@ func freezing(sets []*op.Set) string {
 			reasons = append(reasons, reason)
 		}
 
-		line := fmt.Sprintf("- [`%s`](operations/%s.md#%s)", o.Name, o.Noun, anchor(o))
+		line := fmt.Sprintf("- [%#q](operations/%s.md#%s)", o.Name, o.Noun, anchor(o))
 		if o.Frozen.Condition != "" {
 			line += ", only " + o.Frozen.Condition
 		}
@@ -38,10 +38,11 @@ func freezing(sets []*op.Set) string {
 	}
 
 	slices.Sort(reasons)
-	page := generated + freezingIntroduction
+	var page strings.Builder
+	page.WriteString(generated + freezingIntroduction)
 	for _, reason := range reasons {
-		page += "\n## " + reason + "\n\n" + strings.Join(commands[reason], "\n") + "\n"
+		page.WriteString("\n## " + reason + "\n\n" + strings.Join(commands[reason], "\n") + "\n")
 	}
 
-	return page
+	return page.String()
 }

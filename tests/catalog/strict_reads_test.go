@@ -76,14 +76,14 @@ func wantRecorded(t *testing.T, both [2]*twin, recorded [2]*[]bool) {
 		t.Fatalf("the stores gave %d and %d answers, want as many", len(both[0].answers), len(both[1].answers))
 	}
 
-	comparable := func(a answer) string {
+	stable := func(a answer) string {
 		return varying.ReplaceAllString(storedBytes.ReplaceAllString(a.text, "#"), "0")
 	}
 
 	differing := 0
 	for i, a := range both[0].answers {
 		b := both[1].answers[i]
-		if a.text == b.text || (a.op != "object.count" && comparable(a) == comparable(b)) {
+		if a.text == b.text || (a.op != "object.count" && stable(a) == stable(b)) {
 			continue
 		}
 

@@ -93,7 +93,7 @@ func tagsIn(values []string) (found []op.Tag) {
 // ParseTag parses the value of an ETag header, also if a proxy has changed it.
 func ParseTag(etag string) (t op.Tag, ok bool) {
 	m := tag.FindStringSubmatch(etag)
-	if m == nil || m[0] != etag {
+	if len(m) == 0 || m[0] != etag {
 		return t, false
 	}
 

@@ -2,7 +2,7 @@ package remote
 
 import (
 	"crypto/sha256"
-	"fmt"
+	"encoding/hex"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -30,7 +30,7 @@ func keepIncarnation(dir string, servers []string) client.Option {
 	var oldest uint64
 	for _, server := range servers {
 		name := sha256.Sum256([]byte(strings.TrimSuffix(server, "/")))
-		file := filepath.Join(dir, fmt.Sprintf("%x", name[:16]))
+		file := filepath.Join(dir, hex.EncodeToString(name[:16]))
 		files = append(files, file)
 
 		if known := readIncarnation(file); known != 0 && (oldest == 0 || known < oldest) {

@@ -100,7 +100,7 @@ func editMembers(object op.JSON, edit func(name string, value op.JSON) op.JSON) 
 		}
 
 		name, _ := token.(string)
-		if edited := edit(name, op.JSON(value)); edited != nil {
+		if edited := edit(name, value); edited != nil {
 			members = append(members, slices.Concat(canon.AppendText(nil, name), []byte(":"), edited))
 		}
 	}
@@ -117,7 +117,7 @@ func editItems(array op.JSON, edit func(item op.JSON) op.JSON) op.JSON {
 
 	var kept [][]byte
 	for _, item := range items {
-		if edited := edit(op.JSON(item)); edited != nil {
+		if edited := edit(item); edited != nil {
 			kept = append(kept, edited)
 		}
 	}

@@ -23,9 +23,8 @@ var (
 
 // The columns that have the same cell in all rows.
 var (
-	nullColumn    = constantColumn(nil)
-	unknownColumn = constantColumn(unknownCell)
-	gapColumn     = constantColumn(gapCell)
+	nullColumn = constantColumn(nil)
+	gapColumn  = constantColumn(gapCell)
 )
 
 // column has the values at one path for the rows of a block. It never changes.
@@ -35,8 +34,8 @@ type column struct {
 	values []byte
 	// gaps is the number of rows with gapCell.
 	gaps int
-	// lists reports that a row has a list, and unknown that one has unknownCell.
-	lists, unknown bool
+	// lists reports that a row has a list.
+	lists bool
 	// spare reports that the column was loaded before any query needed it.
 	spare bool
 	// top is columnKey.top.
@@ -117,7 +116,6 @@ func (b *columnBuilder) build() *column {
 		positions[number] = uint32(len(c.values))
 		c.values = append(binary.BigEndian.AppendUint16(c.values, uint16(len(v))), v...) // v has at most maxCell bytes
 		c.lists = c.lists || v.tag() == tagList || v.tag() == tagCut && v[1:].tag() == tagList
-		c.unknown = c.unknown || bytes.Equal(v, unknownCell)
 		gaps = gaps || bytes.Equal(v, gapCell)
 	}
 	if len(positions) > 1 {

@@ -3,6 +3,7 @@ package redaction
 import (
 	"bytes"
 	"slices"
+	"strings"
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/datapath"
@@ -19,15 +20,16 @@ func Overlap(a, b string) bool {
 }
 
 // Pointer returns the JSON Pointer of a path, up to the first list that it names.
-func Pointer(path datapath.Path) (pointer string) {
+func Pointer(path datapath.Path) string {
+	var pointer strings.Builder
 	for _, step := range path {
-		pointer += "/" + canon.Pointer(step.Name)
+		pointer.WriteString("/" + canon.Pointer(step.Name))
 		if step.Lists > 0 {
 			break
 		}
 	}
 
-	return pointer
+	return pointer.String()
 }
 
 // Named reports whether a merge patch sets or removes a path, a part of it, or a value around it.

@@ -51,8 +51,10 @@ func TestReadings(t *testing.T) {
 		{[]string{"data.ssn", "ssn"}, nil, `{"a.b":1,"data":{},"tags":[{"x":4,"y":5}]}`, []string{"data.ssn", "ssn"}},
 		{[]string{"data.ssn"}, []string{"ssn"}, `{"a.b":1,"data":{"ssn":2},"tags":[{"x":4,"y":5}]}`, []string{"ssn"}},
 		{
-			[]string{"data.ssn"}, []string{"data.data.ssn"},
-			`{"a.b":1,"data":{},"ssn":3,"tags":[{"x":4,"y":5}]}`, []string{"data.data.ssn"},
+			[]string{"data.ssn"},
+			[]string{"data.data.ssn"},
+			`{"a.b":1,"data":{},"ssn":3,"tags":[{"x":4,"y":5}]}`,
+			[]string{"data.data.ssn"},
 		},
 		{[]string{"data.`a.b`"}, nil, `{"data":{"ssn":2},"ssn":3,"tags":[{"x":4,"y":5}]}`, []string{"data.`a.b`"}},
 		{[]string{"tags[*]"}, []string{"tags.x"}, `{"a.b":1,"data":{"ssn":2},"ssn":3,"tags":[{"y":5}]}`, []string{"tags.x"}},
