@@ -28,7 +28,7 @@ type ruleExaminer struct {
 	// fields and types cache the results of fieldsOf and ofType, which many rules share.
 	fields map[typeIn]*fields
 	types  map[typeIn][]finding
-	// cached is the memory of fields, and parsed that of all values that it ever had.
+	// cached is the memory of fields. parsed also counts the values that were dropped from it.
 	cached, parsed int
 	// stages caches the result of visibleStages.
 	stages []string
