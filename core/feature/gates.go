@@ -513,7 +513,7 @@ const (
 	// objects, and scope_id never selects the organization of a new object.
 	PersonalObjects Gate = 13
 	// PublicRefusals gives the reason when a command is refused on an object that the caller can read publicly. At
-	// earlier levels, the object is not found.
+	// earlier levels, the detail is that of a missing object.
 	PublicRefusals Gate = 13
 	// ViewTags lets a precondition name the view for which its tag was issued. At earlier levels, it compares only the
 	// version.

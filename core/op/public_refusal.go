@@ -30,8 +30,8 @@ func (v *View) ExplainToPublic(err error, target Target) error {
 }
 
 // publicRefusal returns the reason for the denial of a command, if that reports as missing an object that the caller
-// reads through a public scope. Otherwise it returns nil. Only the fault changes: commands still decide without
-// public access, so no handler reveals more of the object.
+// reads through a public scope. Otherwise it returns nil. Only the detail changes. The code stays not-found, which
+// released programs expect, and commands still decide without public access, so no handler reveals more of the object.
 func publicRefusal(v View, target Target, denial *fault.Fault, need Level) *fault.Fault {
 	if target.Entity != EntityObject || target.ID == "" || denial == nil || denial.Code != fault.NotFound {
 		return nil
@@ -50,9 +50,9 @@ func publicRefusal(v View, target Target, denial *fault.Fault, need Level) *faul
 		return nil
 	}
 
-	f := fault.New(fault.PermissionDenied, "%s", onlyPublic)
+	f := fault.New(fault.NotFound, "%s", onlyPublic).With("level", Read.String())
 	if need > Read {
-		return f.With("required_level", need.String()).With("level", Read.String())
+		return f.With("required_level", need.String())
 	}
 
 	return f

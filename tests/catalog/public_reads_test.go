@@ -41,6 +41,7 @@ otto rule.create {"name":"r","rule_type":"access","effect":"deny","conditions":{
 			got := w.call(o, in, "")
 			if strings.Contains(got, onlyPublic) {
 				explained++
+				continue
 			}
 
 			namesRequest := strings.Contains(in, `"request_id"`)
@@ -83,6 +84,10 @@ func TestPublicObjectsAreNotFoundAtEarlierLevels(t *testing.T) {
 	s, post := published(t, feature.PublicRefusals.Level()-1)
 	_, err := s.User("zoe").Run(t.Context(), &op.Call{Op: "object.delete", Input: op.JSON(`{"id":"` + post + `"}`)})
 	testkit.ExpectCode(t, "object.delete", err, fault.NotFound)
+
+	if strings.Contains(err.Error(), onlyPublic) {
+		t.Errorf("object.delete: %v, want the detail of a missing object", err)
+	}
 }
 
 func TestStreamsFollowAPublicObject(t *testing.T) {
