@@ -74,6 +74,7 @@ func (e *ruleExaminer) ofPaths(r *examinedRule) (all []finding) {
 	undeclared := make([][]finding, len(paths))
 	possible := make([]bool, len(paths))
 	known := make([]bool, len(paths))
+	entersList := make([]bool, len(paths))
 
 	org := e.orgOf(r)
 	for _, typ := range e.typesOf(r) {
@@ -90,6 +91,7 @@ func (e *ruleExaminer) ofPaths(r *examinedRule) (all []finding) {
 			undeclared[i] = f.ofRulePath(p)
 			possible[i] = possible[i] || undeclared[i] == nil
 			known[i] = known[i] || slices.ContainsFunc(datapath.Readings(p.text), f.has)
+			entersList[i] = entersList[i] || slices.ContainsFunc(datapath.Readings(p.text), f.entersList)
 		}
 	}
 
@@ -104,7 +106,7 @@ func (e *ruleExaminer) ofPaths(r *examinedRule) (all []finding) {
 		}
 
 		if found == nil && r.Type == rules.TypeRedaction {
-			found = ofLiteralPath(e.v, p)
+			found = ofLiteralPath(e.v, p, entersList[i])
 		}
 
 		all = append(all, found...)
@@ -166,6 +168,17 @@ func (e *ruleExaminer) fieldsOf(t typeIn) (*fields, bool) {
 // has reports whether a path leads to a known field.
 func (f *fields) has(path datapath.Path) bool { return len(f.follow(path.Names())) > len(path) }
 
+// entersList reports whether a path steps into a known list that it does not mark with [*].
+func (f *fields) entersList(path datapath.Path) bool {
+	for i, n := range f.follow(path.Names())[1:] {
+		if i < len(path)-1 && n.kinds&arrayKind != 0 && path[i].Lists == 0 {
+			return true
+		}
+	}
+
+	return false
+}
+
 // ofNotation returns a finding for a path of an unknown field that looks like another notation.
 func ofNotation(p rulePath) []finding {
 	readings := datapath.Readings(p.text)
@@ -199,8 +212,9 @@ func ofNotation(p rulePath) []finding {
 }
 
 // ofLiteralPath returns a finding for a path in the spelling of filters, if commands still read it literally.
-func ofLiteralPath(v *op.View, p rulePath) []finding {
-	if feature.PathReadings.Enabled(v.Now) || len(datapath.Readings(p.text)) < 2 {
+func ofLiteralPath(v *op.View, p rulePath, entersList bool) []finding {
+	isLiteral := len(datapath.Readings(p.text)) < 2 && !entersList
+	if isLiteral || feature.PathReadings.Enabled(v.Now) {
 		return nil
 	}
 

@@ -1,6 +1,7 @@
 package guards_test
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/weir-store/weir/tests/testkit"
@@ -12,4 +13,18 @@ func TestFindingsOfRules(t *testing.T) {
 	story.Run(t, "testdata/rules.txt", func(t *testing.T, solo *testkit.Solo) *story.Store {
 		return story.New(t, solo)
 	})
+}
+
+func TestPathsIntoListsAwaitTheUpgrade(t *testing.T) {
+	t.Parallel()
+
+	const create = `una rule.create {"name":"r","rule_type":"redaction","effect":"deny","scope_id":"$org",` +
+		`"conditions":{"object_type":"person","redactions":{%q:{}}}} -> %s` + "\n"
+
+	script := `una object.create {"type":"person","data":{"contacts":[{"email":"a"}],"home":{"city":"b"}}}` + "\n"
+	script += fmt.Sprintf(create, "contacts.email", "findings.*.code=rule-unbound,upgrade-pending")
+	script += fmt.Sprintf(create, "contacts[*].email", "findings.*.code=rule-unbound")
+	script += fmt.Sprintf(create, "home.city", "findings.*.code=rule-unbound")
+
+	story.New(t, testkit.At(t, 12)).Play(script)
 }
