@@ -37,15 +37,20 @@ func (w *write) recordFailure(ctx context.Context, failure error) error {
 		return failure
 	}
 
-	if err := w.awaitRefusingState(ctx); err != nil {
-		return err
+	err := w.awaitRefusingState(ctx)
+	if err == nil {
+		err = w.recordTests(ctx, tests)
 	}
 
-	if err := w.recordTests(ctx, tests); err != nil {
-		return err
+	switch {
+	case err == nil:
+		return failure
+	case w.command.rejectedAt != 0: // another code would claim that the command is not in the log
+		return fault.New(fault.OutcomeUnknown, "the command is in the log, but the audit record of its reads could "+
+			"not be committed; repeat the request with the same idempotency key").Wrap(err)
 	}
 
-	return failure
+	return err
 }
 
 // awaitRefusingState waits for a state that has the read policies under which the command was refused. A rejection by
