@@ -204,6 +204,11 @@ var List = op.NewQuery(Ops, op.Spec[TypeInput, Listed]{
 		for c := range listed.Under(v, string(owner), in.Type) {
 			isHidden := func(id urn.ID) bool { return !c.shows(v, id) }
 			info := Info{Constraint: *c, ObjectIDs: slices.DeleteFunc(slices.Clone(c.Duplicates), isHidden)}
+			for _, id := range info.ObjectIDs { // the caller learns that their values are equal
+				h, _ := objects.Find(v.Now, id)
+				h.AuditTested(v)
+			}
+
 			if in.Findings {
 				info.SetFindings(state.Wired[Wiring](v.Now).Findings(v, c))
 			}
