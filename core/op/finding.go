@@ -175,7 +175,7 @@ type findingsSetter interface{ SetFindings(all []GuardFinding) }
 
 // RefusedAsStrict returns the fault of a call with strict: true that would have some findings.
 func RefusedAsStrict(all []GuardFinding) *fault.Fault {
-	f := fault.New(fault.ValidationFailed, "%s; %s, or omit strict", all[0].Detail, all[0].Fix)
+	f := fault.New(fault.ValidationFailed, "strict allows no findings: %s", all[0].Warning())
 	for _, x := range all {
 		f = f.At(fault.Item{Pointer: x.Pointer, Code: x.Code, Detail: x.Warning()})
 	}
