@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules"
 	"github.com/weir-store/weir/core/rules/redaction"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
@@ -193,17 +194,15 @@ func (m *masker) mask(h *objects.Header, ways []op.Reason) *redaction.Mask {
 
 // limitTexts gives the rules of the object's owner the default texts, if the object belongs to an organization or is
 // public. The owner could otherwise show any value in a field that it cannot write, or that no contract and no
-// moderator has seen.
+// moderator has seen. The owner can also administer a scope, whose rules get them for the protected fields.
 func (m *masker) limitTexts(h *objects.Header, ways [][]redaction.Rule) {
 	choosesTexts := func(r redaction.Rule) bool {
-		return urn.IsValid(r.Home, urn.PrefixObject) && slices.ContainsFunc(r.Fields, redaction.Field.HasOwnTexts)
+		isBelowOrg := r.Home != "" && !urn.IsValid(r.Home, urn.PrefixOrg)
+
+		return isBelowOrg && slices.ContainsFunc(r.Fields, redaction.Field.HasOwnTexts)
 	}
 	hasChosenTexts := func(way []redaction.Rule) bool { return slices.ContainsFunc(way, choosesTexts) }
 	if m.literal || !slices.ContainsFunc(ways, hasChosenTexts) {
-		return
-	}
-
-	if h.OrgID == "" && !tenancy.IsPublished(m.view, h) {
 		return
 	}
 
@@ -211,11 +210,23 @@ func (m *masker) limitTexts(h *objects.Header, ways [][]redaction.Rule) {
 	for _, way := range ways {
 		for i, r := range way {
 			if choosesTexts(r) {
-				withDefaults := func() []redaction.Field { return redaction.WithDefaultTexts(r.Fields) }
-				way[i].Fields = remember(&limited, r.ID, withDefaults)
+				way[i].Fields = remember(&limited, r.ID, func() []redaction.Field { return m.limitedFields(h, r) })
 			}
 		}
 	}
+}
+
+// limitedFields returns the fields of a rule of an object or a scope, with the texts that it may show.
+func (m *masker) limitedFields(h *objects.Header, r redaction.Rule) []redaction.Field {
+	if !urn.IsValid(r.Home, urn.PrefixObject) {
+		return rules.WithoutTextsIfProtected(m.view, h, r.Fields)
+	}
+
+	if h.OrgID == "" && !tenancy.IsPublished(m.view, h) {
+		return r.Fields
+	}
+
+	return slicesx.Map(r.Fields, redaction.Field.WithDefaultTexts)
 }
 
 // maskWork is the price of one unit of redaction.Ways.Cost.

@@ -515,6 +515,9 @@ const (
 	// PublicRefusals gives the reason when a command is refused on an object that the caller can read publicly. At
 	// earlier levels, the detail is that of a missing object.
 	PublicRefusals Gate = 13
+	// RuleTargets keeps a rate limit rule from counting the command that creates and binds it. At earlier levels, a
+	// rule has no target until a later command binds it.
+	RuleTargets Gate = 13
 	// ViewTags lets a precondition name the view for which its tag was issued. At earlier levels, it compares only the
 	// version.
 	ViewTags Gate = 13

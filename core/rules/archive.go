@@ -25,7 +25,7 @@ var Archive = op.NewCommand(Ops, op.Spec[RuleInput, Rule]{
 	Result:  example,
 	Undo:    op.Reversible("a rollback, which also restores its bindings"),
 	Frozen: op.Only(op.ByOperator.ForHolders(op.Administer), byOrgOwner, func(tx *op.Tx, in RuleInput) bool {
-		return isOwnOrgRule(tx, in.ID)
+		return mayEndWhileFrozen(tx, in.ID)
 	}),
 }, func(tx *op.Tx, in RuleInput) (Rule, error) {
 	r, err := findEndable(tx, in.ID, "lifecycle_change")

@@ -57,15 +57,21 @@ func (r *row) ownedByCaller(v *op.View) bool {
 	return ownsOrg(v, cmp.Or(r.retentionOrg(v.Now), r.ScopeID))
 }
 
-// byOrgOwner describes isOwnOrgRule for the reference.
-const byOrgOwner = "for an owner of the organization that is the rule's `scope_id`"
+// byOrgOwner describes mayEndWhileFrozen for the reference.
+const byOrgOwner = "for an owner of the organization, if its rule has a `reach` or can deny `lifecycle_change`"
 
-// isOwnOrgRule reports whether a rule was created in an organization that the caller owns. The caller can end it even
-// while the organization is frozen, since the rule could deny the unfreezing.
-func isOwnOrgRule(tx *op.Tx, id urn.ID) bool {
+// mayEndWhileFrozen reports whether the caller owns the organization in which a rule was created, and could be locked
+// out by the rule. Ending any other rule would only widen access.
+func mayEndWhileFrozen(tx *op.Tx, id urn.ID) bool {
 	r, ok := find(tx, id)
+	if !ok || !ownsOrg(tx.View(), r.ScopeID) {
+		return false
+	}
 
-	return ok && ownsOrg(tx.View(), r.ScopeID)
+	actions := r.Body.When.values(attrAction)
+	isForOrg := r.denies() && !r.has(attrPaths) && !r.has(attrObjectType) && !r.has(attrStage)
+
+	return r.Body.WholeOrg || (isForOrg && (actions == nil || slices.Contains(actions, "lifecycle_change")))
 }
 
 // leftToCaller reports whether the caller owns an organization in which the rule's home is a discarded environment, or the object of a guest

@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules/redaction"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy/org"
 	"github.com/weir-store/weir/core/urn"
@@ -61,24 +62,40 @@ func (r *row) checkHidden(tx *op.Tx, hidden []redaction.Field) *fault.Fault {
 
 	protected := protectedIn(tx, state.OrZero(objects.Find(tx, r.ObjectID)))
 	for _, field := range r.Body.Hide {
-		if slices.ContainsFunc(hidden, func(f redaction.Field) bool { return f.Path == field.Path }) {
+		wasHidden := slices.ContainsFunc(hidden, func(f redaction.Field) bool { return f.Path == field.Path })
+		if wasHidden || !overlapsAny(tx, protected, field.Path) {
 			continue
 		}
 
-		for _, path := range protected {
-			state.Charge(tx, 4*state.StepWork+(len(path)+len(field.Path))*state.ByteWork)
-			if !redaction.Overlap(path, field.Path) {
-				continue
-			}
+		pointer := "/conditions/" + memberRedactions + "/" + canon.Pointer(field.Path)
 
-			pointer := "/conditions/" + memberRedactions + "/" + canon.Pointer(field.Path)
-
-			return fault.New(fault.PermissionDenied, "%s", hidesProtected).
-				At(fault.Item{Pointer: pointer, Code: "protected", Detail: "is protected by a rule"})
-		}
+		return fault.New(fault.PermissionDenied, "%s", hidesProtected).
+			At(fault.Item{Pointer: pointer, Code: "protected", Detail: "is protected by a rule"})
 	}
 
 	return nil
+}
+
+// WithoutTextsIfProtected returns the fields of a redaction, with the default texts for each path that is protected in
+// an object of an organization.
+func WithoutTextsIfProtected(v state.View, h *objects.Header, fields []redaction.Field) []redaction.Field {
+	protected := protectedIn(v, h)
+
+	return slicesx.Map(fields, func(f redaction.Field) redaction.Field {
+		if f.HasOwnTexts() && overlapsAny(v, protected, f.Path) {
+			return f.WithDefaultTexts()
+		}
+
+		return f
+	})
+}
+
+func overlapsAny(v state.View, paths []string, path string) bool {
+	return slices.ContainsFunc(paths, func(other string) bool {
+		state.Charge(v, 4*state.StepWork+(len(path)+len(other))*state.ByteWork)
+
+		return redaction.Overlap(other, path)
+	})
 }
 
 // HidesAny is the objects.Check.Applies of CheckAdopted.

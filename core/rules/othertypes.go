@@ -29,6 +29,10 @@ func TermsFor(v state.View, kind string, r *Request, scope urn.ID) []Terms {
 			continue
 		}
 		for _, b := range othersOn(v, t) {
+			if b.rule.belongsToObject() && r.isRecovery(v) {
+				continue
+			}
+
 			if b.rule.Type == kind && !known[b.RuleID] {
 				found, known[b.RuleID] = append(found, Terms{b.RuleID, b.rule.Body.Other}), true
 			}

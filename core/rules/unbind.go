@@ -27,7 +27,7 @@ var Unbind = op.NewCommand(Ops, op.Spec[UnbindInput, op.Nothing]{
 	Undo:     op.Reversible("rule.bind"),
 	Validate: func(in *UnbindInput) *fault.Fault { return target{in.TargetType, in.TargetID}.check() },
 	Frozen: op.Only(op.ByOperator.ForHolders(op.Administer), byOrgOwner, func(tx *op.Tx, in UnbindInput) bool {
-		return isOwnOrgRule(tx, in.ID)
+		return mayEndWhileFrozen(tx, in.ID)
 	}),
 }, func(tx *op.Tx, in UnbindInput) (op.Nothing, error) {
 	none := op.Nothing{}

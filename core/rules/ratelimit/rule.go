@@ -132,6 +132,7 @@ func isFree(v state.View, o *op.Operation, r *op.Record) bool {
 func requestOf(tx *op.Tx, r *op.Record) (request rules.Request, counts bool) {
 	request = rules.Request{
 		Action: r.Action, Principal: tx.Caller.ID, Agent: tx.Caller.AgentOf(tx.Caller.ID), ObjectType: r.TargetType, Environment: tx.Environment(),
+		Time: tx.Time(),
 	}
 	if r.Entity != op.EntityObject {
 		return request, true
@@ -161,8 +162,13 @@ func countRecords(tx *op.Tx) *fault.Fault {
 	var sums []sum
 	positions := map[urn.ID]int{}
 	records := tx.Records()
+	var created urn.ID
 	for i := range records {
 		r := &records[i]
+		if r.Operation == rules.Create.Name && r.Entity == rules.Entity && feature.RuleTargets.Enabled(tx) {
+			created = r.TargetID
+		}
+
 		o, ok := tx.Catalog.Lookup(r.Operation)
 		if !ok || isFree(tx, o, r) || r.By != nil || r.ByCluster || r.Denied {
 			continue
@@ -179,6 +185,10 @@ func countRecords(tx *op.Tx) *fault.Fault {
 		}
 
 		for _, rule := range rules.TermsFor(tx, kind, &request, scope) {
+			if rule.RuleID == created && o.Name == rules.Create.Name { // it could otherwise refuse its own creation
+				continue
+			}
+
 			at, known := positions[rule.RuleID]
 			if !known {
 				state.Charge(tx, state.RecordWork+len(rule.Conditions)*state.ByteWork)

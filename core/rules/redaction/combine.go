@@ -79,7 +79,7 @@ func (w Ways) combine(read func([]Rule) []Rule) *Mask {
 		}
 	}
 	if w.Partial { // the other ways might disagree on the texts
-		fields = WithDefaultTexts(fields)
+		fields = slicesx.Map(fields, Field.WithDefaultTexts)
 	}
 	return newMask(fields)
 }

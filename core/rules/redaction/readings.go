@@ -143,14 +143,12 @@ func (n *node) replacesList(patch, data canon.Value) bool {
 	})
 }
 
-// WithDefaultTexts returns fields that hide the same, but with the default replacement and mask character.
-func WithDefaultTexts(fields []Field) []Field {
-	return slicesx.Map(fields, func(f Field) Field {
-		f.Replacement = defaultReplacement
-		f.MaskChar = defaultMaskChar
+// WithDefaultTexts returns a field that hides the same, but with the default replacement and mask character.
+func (f Field) WithDefaultTexts() Field {
+	f.Replacement = defaultReplacement
+	f.MaskChar = defaultMaskChar
 
-		return f
-	})
+	return f
 }
 
 // HasOwnTexts reports whether WithDefaultTexts would change a field.
