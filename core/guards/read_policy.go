@@ -32,6 +32,15 @@ func ofPolicyScope(v *op.View, p reads.Policy) []finding {
 		return nil
 	}
 
+	if urn.IsValid(p.ScopeID, urn.PrefixOrg) {
+		return []finding{{
+			Code: "organization-not-covered", Pointer: "/scope_id",
+			Detail: "the policy covers only reads through the organization itself, " +
+				"and leaves out the owners of objects, tuples and the scopes below",
+			Fix: "set a policy for each type of its objects",
+		}}
+	}
+
 	isWeaker := func(id urn.ID) bool { return reads.IsWeaker(reads.ModeOfScope(v, id), p.Mode) }
 	child, ok := childScope(v, p.ScopeID, isWeaker)
 	if !ok {

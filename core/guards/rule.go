@@ -136,7 +136,10 @@ func (r *examinedRule) pointer(condition string, i int) string {
 
 // examine returns the findings of a rule.
 func (e *ruleExaminer) examine(r *examinedRule) []finding {
-	all := slices.Concat(e.ofTerms(r), e.ofPaths(r), e.ofConditionTypes(r), e.ofStages(r), ofReach(r))
+	all := slices.Concat(
+		e.ofTerms(r), e.ofPaths(r), e.ofConditionTypes(r), e.ofConditionScopes(r), r.ofCallerWords(), e.ofStages(r),
+		ofReach(r),
+	)
 	if len(r.targets) == 0 && r.Type != typeFlag {
 		all = append(all, finding{
 			Code: "rule-unbound", Pointer: r.targetPointer,
@@ -195,6 +198,12 @@ func (e *ruleExaminer) ofTerms(r *examinedRule) []finding {
 			Code: "condition-missing", Pointer: "/conditions",
 			Detail: "the quota rule has no effect, because its conditions do not have the form of a quota",
 			Fix:    `save the conditions {"object_type": TYPE, "quota": {"max_count": NUMBER}} with rule.update`,
+		}}
+	case r.Type == rules.TypeQuota && slices.Contains(r.values("object_type"), objects.FileType):
+		return []finding{{
+			Code: "not-enforced", Pointer: "/conditions/object_type",
+			Detail: "a quota rule counts no files",
+			Fix:    "limit them with the quota stored_bytes, or their uploads with a rule of the type rate_limit",
 		}}
 	case r.Type == typeRateLimit:
 		return e.ofRateLimit(r)

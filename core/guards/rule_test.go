@@ -22,9 +22,9 @@ func TestPathsIntoListsAwaitTheUpgrade(t *testing.T) {
 		`"conditions":{"object_type":"person","redactions":{%q:{}}}} -> %s` + "\n"
 
 	script := `una object.create {"type":"person","data":{"contacts":[{"email":"a"}],"home":{"city":"b"}}}` + "\n"
-	script += fmt.Sprintf(create, "contacts.email", "findings.*.code=rule-unbound,upgrade-pending")
-	script += fmt.Sprintf(create, "contacts[*].email", "findings.*.code=rule-unbound")
-	script += fmt.Sprintf(create, "home.city", "findings.*.code=rule-unbound")
+	script += fmt.Sprintf(create, "contacts.email", "findings~upgrade-pending")
+	script += fmt.Sprintf(create, "contacts[*].email", "findings!~upgrade-pending")
+	script += fmt.Sprintf(create, "home.city", "findings!~upgrade-pending")
 
 	story.New(t, testkit.At(t, 12)).Play(script)
 }
