@@ -161,6 +161,8 @@ func notEnforced(a rules.Action, p rules.Placement, pointer string) finding {
 		x.Fix = "deny " + a.Instead
 	} else if a.On&rules.Objects != 0 && p.TargetType == rules.TargetScope && !p.ByPaths && !p.ByStage {
 		x.Fix = "bind the rule to the type, or to the organization with the reach organization"
+	} else if a.On&rules.OnEnv != 0 && p.TargetType == rules.TargetScope && a.Coverage(plain) == rules.NoCalls {
+		x.Fix = "bind the rule to the scope of the environment, or to the organization with the reach organization"
 	}
 
 	return x

@@ -22,12 +22,14 @@ const (
 	OnOrg
 	// OnSecret is the type secret, with the scope of the secret and of the call.
 	OnSecret
+	// OnEnv is the scope of an environment. Its members have no access through other scopes.
+	OnEnv
 )
 
 // Sets of subjects.
 const (
 	Objects    = OnObject | OnOwnObject | OnNewObject
-	AnySubject = Objects | OnScope | OnOrg | OnSecret
+	AnySubject = Objects | OnScope | OnOrg | OnSecret | OnEnv
 )
 
 // Action describes how rules see the calls with an action.
@@ -35,15 +37,22 @@ type Action struct {
 	Name string
 	// On are the subjects of the calls that users mean by the name, and Also the subjects of further calls.
 	On, Also Subject
+	// AlsoAsEffect is set if the further calls have the action only as an effect.
+	AlsoAsEffect bool
 	// Gap describes the calls that users mean if a rule reaches only the further ones, and Instead is the action to deny
 	// then.
 	Gap, Instead string
+	// Except describes calls that show no subject although others with the action do. Only a rule on their caller or on
+	// their environment denies them.
+	Except string
 	// InOrg is set if the rules that are bound to an organization and name the action apply to all of its objects,
 	// unless they have effects: false.
 	InOrg bool
-	// Connectors is set if a connector performs the action, and Anonymous if its calls have no caller that rules could
-	// match.
+	// Connectors is set if rules apply when a connector performs the action, and Anonymous if its calls need no caller
+	// that rules could match.
 	Connectors, Anonymous bool
+	// HostsOnly is set if rules deny the action to no other callers than host applications.
+	HostsOnly bool
 	// Implies are further actions that a call on an object has, and ImpliesEffects those that count only as its effects.
 	Implies, ImpliesEffects []string
 	// Object and Scope are the levels that access.check requires; None if it does not accept the action there.
@@ -65,7 +74,8 @@ var actions = []Action{
 	},
 	{
 		Name: "create", On: OnNewObject, Also: OnObject | OnScope, InOrg: true, Connectors: true,
-		Gap:     "denies only files, events, jobs and similar records, since an object exists before it is shared",
+		Gap: "denies only files, events, jobs and similar records, and objects in environments, " +
+			"since any other object exists before it is shared",
 		Instead: "projection",
 	},
 	{Name: "update", On: OnObject, Also: OnScope, Connectors: true, Object: op.Write, Scope: op.Admin},
@@ -73,24 +83,22 @@ var actions = []Action{
 	{Name: "restore", On: OnObject, Object: op.Admin},
 	{Name: "purge", On: OnOwnObject, InOrg: true, Implies: []string{"delete"}},
 	{Name: "rollback", On: OnObject | OnScope, Object: op.Admin, Scope: op.Own},
+	{Name: "ownership_transfer", On: OnOwnObject | OnOrg, Object: op.Own},
 	{
-		Name: "ownership_transfer", On: OnOwnObject | OnOrg, Also: OnScope, Object: op.Own,
-		Gap: "does not deny the transfer of objects, since their owners need no scope for it",
-	},
-	{
-		Name: "projection", On: OnOwnObject | OnScope, Also: OnObject, Object: op.Own, Scope: op.Write,
+		Name: "projection", On: OnOwnObject | OnScope, Also: OnObject, AlsoAsEffect: true,
+		Object: op.Own, Scope: op.Write,
 		Gap: "denies only the tuples and links that members create, " +
 			"since a share checks the object and the scope separately",
 	},
 	{Name: "revoke", On: OnOwnObject | OnScope, Object: op.Own, Scope: op.Admin},
 	{Name: "file_link", On: OnObject, Object: op.Read},
-	{Name: "tuple_create", On: OnObject | OnScope, ImpliesEffects: []string{"projection"}},
-	{Name: "tuple_delete", On: OnObject | OnScope},
+	{Name: "tuple_create", On: OnOwnObject | OnScope, ImpliesEffects: []string{"projection"}},
+	{Name: "tuple_delete", On: OnOwnObject | OnScope},
 	{Name: "share_create", On: OnObject | OnScope, ImpliesEffects: []string{"projection"}},
-	{Name: "share_revoke", On: OnObject | OnScope},
+	{Name: "share_revoke", On: OnObject | OnScope, Except: "the revocation of a link by its creator"},
 	{Name: "access_check", On: OnObject | OnScope},
 	{Name: "rule_change", On: OnOwnObject | OnScope, Object: op.Own, Scope: op.Admin},
-	{Name: "promotion", On: OnOwnObject | OnScope, ImpliesEffects: []string{"create"}},
+	{Name: "promotion", On: OnObject | OnScope, ImpliesEffects: []string{"create"}},
 	{Name: "stage_transition", On: OnObject | OnScope},
 	{Name: "deploy", On: OnObject | OnScope},
 	{Name: "membership_change", On: OnScope, Scope: op.Admin},
@@ -100,6 +108,17 @@ var actions = []Action{
 	{Name: "scope_dissolve", On: OnScope, Scope: op.Own},
 	{Name: "secret_read", On: OnSecret},
 	{Name: "secret_resolve", On: OnSecret},
+	{Name: "archive", On: OnScope, Except: "the calls for webhooks, schedules and notification rules"},
+	{Name: "resume", On: OnOrg, Except: "the calls for webhooks, schedules and notification rules"},
+	{Name: "suspend", On: OnOrg, Except: "the suspension of a plugin"},
+	{Name: "uninstall"},
+	{Name: "env_discard", On: OnEnv | OnOrg},
+	{Name: "env_merge", On: OnEnv},
+	{Name: "env_snapshot", On: OnEnv},
+	{
+		Name: "invitation_decline", Also: OnOrg, HostsOnly: true,
+		Gap: "denies only the calls of host applications, since an invitee can always decline",
+	},
 	{Name: "login", Anonymous: true},
 	{Name: "refresh", Anonymous: true},
 	{Name: "share_use", Anonymous: true},
@@ -111,14 +130,10 @@ var actions = []Action{
 
 // These actions have no other property than their subject.
 var (
-	scopeActions = []string{
-		"archive", "deploy_cancel", "deploy_start", "env_discard", "env_merge", "env_snapshot", "env_spawn",
-		"gate_check", "secret_create",
-	}
-	orgActions = []string{
-		"activate", "approve", "connector_accept", "connector_invite", "invitation_accept", "invitation_create",
-		"invitation_decline", "invitation_revoke", "plugin_retry", "reject", "repin", "resume",
-		"retry", "suspend", "uninstall",
+	scopeActions = []string{"deploy_cancel", "deploy_start", "gate_check", "secret_create"}
+	orgActions   = []string{
+		"activate", "approve", "connector_accept", "connector_invite", "env_spawn", "invitation_accept",
+		"invitation_create", "invitation_revoke", "plugin_retry", "reject", "repin", "retry",
 	}
 )
 

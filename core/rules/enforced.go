@@ -21,6 +21,8 @@ type Placement struct {
 	WholeOrg, CallsOnly bool
 	// ByType reports the condition object_type, ByScope the condition role or scope_id, ByStage stage and ByPaths paths.
 	ByType, ByScope, ByStage, ByPaths bool
+	// ByRole reports that ByScope is set for the condition role.
+	ByRole bool
 	// OnlyBelow reports that the condition scope_id omits the organization of a rule with WholeOrg.
 	OnlyBelow bool
 }
@@ -30,7 +32,7 @@ func (r *row) placement(v state.View, t target) Placement {
 	p := Placement{
 		TargetType: t.kind, IsSecret: t == target{TargetObjectType, "secret"}, CallsOnly: r.Body.CallsOnly,
 		ByType: r.has(attrObjectType), ByScope: r.has(attrRole) || r.has(attrScopeID),
-		ByStage: r.has(attrStage), ByPaths: r.has(attrPaths),
+		ByStage: r.has(attrStage), ByPaths: r.has(attrPaths), ByRole: r.has(attrRole),
 	}
 
 	if t.kind == TargetScope {
@@ -69,9 +71,9 @@ func (a Action) Coverage(p Placement) Coverage {
 	switch {
 	case a.Denies(p, a.On):
 		return MeantCalls
-	case !onCaller && !a.Denies(p, a.Also):
+	case !onCaller && !a.Denies(p, a.Also), a.AlsoAsEffect && p.CallsOnly:
 		return NoCalls
-	case a.Gap == "", onCaller && a.Also != 0: // the caller cannot make any of the calls
+	case a.Gap == "", onCaller && a.Also != 0 && !a.HostsOnly: // the caller cannot make any of the calls
 		return MeantCalls
 	case p.TargetType == TargetObject && a.On == OnNewObject: // only its files can be meant
 		return MeantCalls
@@ -101,7 +103,8 @@ func (a Action) Denies(p Placement, on Subject) bool {
 
 	switch p.TargetType {
 	case TargetConnector:
-		return a.Connectors && on&Objects != 0 && !p.ByPaths && (!p.ByScope || a.Name == "read")
+		// A connector reads through its outgoing scope, in which it has no role.
+		return a.Connectors && on&Objects != 0 && !p.ByPaths && !p.ByRole && (!p.ByScope || a.Name == "read")
 	case TargetObject:
 		on &= OnObject | OnOwnObject
 	case TargetObjectType:
@@ -135,13 +138,15 @@ func (a Action) subjectsOfScope(p Placement) Subject {
 
 	switch {
 	case p.OnlyBelow:
-		return all
-	case p.WholeOrg, p.ScopeKind == tenancy.KindOrg && inOrg:
+		return all | OnEnv
+	case p.WholeOrg:
+		return AnySubject
+	case p.ScopeKind == tenancy.KindOrg && inOrg:
 		return all | OnOrg | OnOwnObject | OnNewObject
 	case p.ScopeKind == tenancy.KindOrg:
 		return all | OnOrg
 	case p.ScopeKind == tenancy.KindEnvironment:
-		return all | OnNewObject
+		return all | OnNewObject | OnEnv
 	}
 
 	return all

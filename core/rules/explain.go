@@ -89,7 +89,7 @@ func EvaluateAll(v *op.View, r Request, s Situation) []Judged {
 		case rule.Body.WholeOrg:
 			found.add(list, org, inOrg, enforcedOn(AnySubject))
 			if len(s.Scopes) > 0 {
-				found.add(list, org, places[1:], enforcedOn(OnObject|OnScope|OnSecret))
+				found.add(list, org, places[1:], enforcedOn(OnObject|OnScope|OnSecret|OnEnv))
 			}
 		case rule.has(attrPaths):
 			found.add(list, org, inOrg, enforcedOn(AnySubject))

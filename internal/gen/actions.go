@@ -16,6 +16,8 @@ conditions. ` + "`rule.evaluate`" + ` answers by this table, and a rule that nam
 - A rule on an environment counts like one on a principal. So does an action that is not in the table: no other target can deny it.
 - A rule on a scope, or on an organization without ` + "`reach`" + `, denies only the access through it.
 - A rule on an organization with ` + "`effects: false`" + ` and without ` + "`reach`" + ` denies neither the creation nor the purge of its objects.
+- A copy that a connector receives is not compared with ` + "`paths`" + `. A rule on its organization denies it only
+  with ` + "`reach`" + `, and no rule denies its withdrawal.
 - The last two columns are for a rule on a principal that also has such a condition. ` + "`scope_id`" + ` counts like ` + "`role`" + `.
 - The condition ` + "`paths`" + ` matches only ` + "`create` and `update`, and `stage` only `stage_transition`" + `.
 
@@ -39,7 +41,7 @@ var actionColumns = []struct {
 
 // actionsPage returns the page with the pairs of actions and targets that rules enforce.
 func actionsPage() string {
-	var table, gaps strings.Builder
+	var table, gaps, exceptions strings.Builder
 	table.WriteString("| action |")
 	for _, column := range actionColumns {
 		table.WriteString(" " + column.heading + " |")
@@ -60,11 +62,18 @@ func actionsPage() string {
 		if a.Gap != "" {
 			fmt.Fprintf(&gaps, "- `%s` %s.%s\n", a.Name, a.Gap, insteadText(a))
 		}
+
+		if a.Except != "" {
+			fmt.Fprintf(&exceptions, "- `%s`: %s\n", a.Name, a.Except)
+		}
 	}
 
 	table.WriteString("\nWhere the table has *partly*, a rule against:\n\n")
 
-	return generated + actionsIntroduction + table.String() + gaps.String()
+	gaps.WriteString("\nOnly a rule on a principal or on an environment denies the following calls. " +
+		"`rule.evaluate` answers for the other calls with the action.\n\n")
+
+	return generated + actionsIntroduction + table.String() + gaps.String() + exceptions.String()
 }
 
 func coverageText(a policy.Action, p policy.Placement) string {
@@ -73,6 +82,8 @@ func coverageText(a policy.Action, p policy.Placement) string {
 		return "`secret`"
 	case a.Name == "create" && p.TargetType == policy.TargetObject:
 		return "its files"
+	case a.On&policy.OnEnv != 0 && p.TargetType == policy.TargetScope && p.ScopeKind == "":
+		return "of the environment"
 	}
 
 	return [...]string{policy.NoCalls: "no", policy.FurtherCalls: "partly", policy.MeantCalls: "yes"}[a.Coverage(p)]

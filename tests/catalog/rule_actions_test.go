@@ -36,7 +36,7 @@ func TestRulesKnowTheSubjectsOfAllActions(t *testing.T) {
 	t.Parallel()
 	subjects := map[string]rules.Subject{
 		op.EntityObject: rules.Objects,
-		op.EntityScope:  rules.OnScope | rules.OnOrg | rules.OnSecret,
+		op.EntityScope:  rules.OnScope | rules.OnOrg | rules.OnSecret | rules.OnEnv,
 	}
 
 	each(t, func(t *testing.T, o *op.Operation, seed []step, sc scenario) {
