@@ -159,7 +159,7 @@ func (in *RequestInput) judge(v *op.View) ([]rules.Judged, error) {
 	}
 
 	r := op.Request{
-		Principal: p.ID, Agent: v.Caller.AgentOf(p.ID), Target: in.asTarget(), Time: v.At, Past: v.Past(),
+		Principal: p.ID, Agent: v.Caller.AgentOf(p.ID), Time: v.At, Past: v.Past(),
 		Environment: in.EnvironmentID, Stage: in.Stage,
 	}
 
@@ -255,6 +255,10 @@ func evaluateRules(v *op.View, p *identity.Principal, r op.Request, question rul
 func orgOfRequest(v *op.View, r op.Request) urn.ID {
 	if r.Target.ID != "" {
 		return tenancy.OrgOfTarget(v, r.Target)
+	}
+
+	if outgoing, isConnector := tenancy.OutgoingOf(v, r.Principal); isConnector {
+		return outgoing.ParentID
 	}
 
 	org, _ := v.Authorizer.OrgOfNew(v.View, r.Principal, v.OrgID(), r.Time) // after a fault, no object would be created
