@@ -1,199 +1,378 @@
 package guards_test
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules"
+	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/storage/memdb"
 	"github.com/weir-store/weir/tests/size"
 	"github.com/weir-store/weir/tests/testkit"
 	"github.com/weir-store/weir/tests/testkit/story"
 )
 
-// In pairWorld, otto owns a note of the organization. zoe reaches it only through the scope team, and una owns the
-// organization.
-const pairWorld = `una org.update {"id":"$org","owns_objects":true}
-	una org.add_member {"id":"$org","usr_id":"$zoe","role":"member"}
-	una scope.create {"name":"Team","parent_id":"$org"} team=id
-	una scope.add_member {"id":"$team","principal_id":"$otto","role":"admin"}
-	una scope.add_member {"id":"$team","principal_id":"$zoe","role":"admin"}
-	otto object.create {"type":"note","data":{"n":1},"scope_id":"$team","level":"admin"} note=id first=@`
-
-// The subjects of rule.evaluate.
-const (
-	aboutNote = `"object_id":"$note"`
-	aboutType = `"object_type":"note"`
-	aboutTeam = `"scope_ids":["$team"]`
-	aboutOrg  = `"scope_ids":["$org"]`
-)
-
-// pairCall is a real call with an action. It has succeeded if its line meets its expectations.
-type pairCall struct {
-	action, callers, about, line string
-	// before runs before the rule exists; ACTOR stands for the caller.
-	before string
+// pairTarget is a kind of target, with the further fields of a rule that is bound to it.
+type pairTarget struct {
+	id, fields string
+	placement  rules.Placement
 }
 
 const (
-	viewerOfNote = `"relation":"viewer","object_type":"obj","object_id":"$note"`
-	newTuple     = `tuple.create {"subject_type":"usr","subject_id":"$ada",` + viewerOfNote + `}`
-	newLink      = `share.create {` + viewerOfNote + `,"expires_in":3600}`
-	newSecret    = `ACTOR secret.create {"name":"db","value":"correct horse","scope_id":"$team"} db=id`
+	wholeOrg  = `,"reach":"organization"`
+	callsOnly = `,"effects":false`
 )
 
-var pairCalls = []pairCall{
-	{"read", "otto zoe", aboutNote, `object.get {"id":"$note"}`, ""},
-	{"read", "otto zoe", aboutNote, `object.list {} -> items.#=1`, ""},
-	{"read", "otto zoe", aboutNote, `object.count {"type":"note","filter":"data.n = 1"} -> count=1`, ""},
-	{"read", "zoe", aboutTeam, `scope.get {"id":"$team"}`, ""},
-	{"list", "otto zoe", aboutNote, `object.list {} -> items.#=1`, ""},
-	{"list", "zoe", aboutNote, `object.list {"scope_id":"$team"} -> items.#=1`, ""},
-	{"export", "otto zoe", aboutNote, `object.export {"type":"note"} -> items.#=1`, ""},
-	{"create", "otto", aboutType, `object.create {"type":"note","data":{}}`, ""},
-	{"create", "otto", aboutType + "," + aboutTeam, `object.create {"type":"note","data":{},"scope_id":"$team"}`, ""},
-	{"update", "otto zoe", aboutNote, `object.patch {"id":"$note","patch":{"n":2}}`, ""},
-	{"delete", "otto zoe una", aboutNote, `object.delete {"id":"$note"}`, ""},
-	{"restore", "otto zoe una", aboutNote, `object.restore {"id":"$note"}`, `ACTOR object.delete {"id":"$note"}`},
-	{"purge", "una", aboutNote, `object.purge {"id":"$note"}`, "seal\n" + `otto object.delete {"id":"$note"}`},
-	{
-		"rollback", "otto zoe", aboutNote,
-		`rollback.create {"target":"$note","at":"$first","reason":"undo"} -> success=true`,
-		`otto object.patch {"id":"$note","patch":{"n":2}}`,
-	},
-	{"ownership_transfer", "otto", aboutNote, `object.transfer {"id":"$note","owner_id":"$zoe"}`, ""},
-	{
-		"projection", "otto", aboutNote + "," + aboutTeam, `scope.project {"id":"$team","object_id":"$note"}`,
-		`otto scope.unproject {"id":"$team","object_id":"$note"}`,
-	},
-	{"revoke", "zoe", aboutTeam, `scope.remove_member {"id":"$team","principal_id":"$otto"}`, ""},
-	{
-		"file_link", "otto zoe", aboutNote,
-		`file.link {"id":"$note","key":"a"}`, `otto file.put {"id":"$note","key":"a"} << text`,
-	},
-	{"tuple_create", "otto", aboutNote, newTuple, ""},
-	{"tuple_delete", "otto", aboutNote, `tuple.delete {"id":"$tuple"}`, "otto " + newTuple + " tuple=id"},
-	{"share_create", "otto zoe", aboutNote, newLink, ""},
-	{
-		"rule_change", "otto", aboutNote,
-		`rule.create {"name":"r","rule_type":"access","effect":"deny","object_id":"$note"}`, "",
-	},
-	{
-		"rule_change", "zoe", aboutTeam,
-		`rule.create {"name":"r","rule_type":"access","effect":"deny","scope_id":"$team"}`, "",
-	},
-	{
-		"stage_transition", "otto zoe", aboutNote + "," + aboutTeam,
-		`pipeline.move {"id":"$pipeline","object_id":"$note","to":"a"}`,
-		`otto pipeline.create {"name":"p","scope_id":"$team","stages":[{"name":"a"},{"name":"b"}]} pipeline=id`,
-	},
-	{"membership_change", "zoe", aboutTeam, `scope.add_member {"id":"$team","principal_id":"$ada"}`, ""},
-	{"membership_change", "una", aboutOrg, `org.add_member {"id":"$org","usr_id":"$pat","role":"member"}`, ""},
-	{"scope_create", "zoe", aboutTeam, `scope.create {"name":"Below","parent_id":"$team"}`, ""},
-	{"scope_modify", "zoe", aboutTeam, `scope.update {"id":"$team","name":"Crew"}`, ""},
-	{"lifecycle_change", "una", aboutTeam, `scope.freeze {"id":"$team"}`, ""},
-	{"scope_dissolve", "una", aboutTeam, `scope.archive {"id":"$team"}`, ""},
-	{"env_spawn", "otto", aboutOrg, `environment.create {"name":"try"}`, ""},
-	{"secret_create", "zoe", aboutTeam, `secret.create {"name":"db","value":"correct horse","scope_id":"$team"}`, ""},
-	{"secret_read", "zoe", `"object_type":"secret",` + aboutTeam, `secret.reveal {"id":"$db"}`, newSecret},
-	{
-		"invitation_create", "una", aboutOrg,
-		`invitation.create {"id":"$org","identifier":"a@example.com","role":"member",` +
-			`"expires_at":"2026-02-01T00:00:00Z"}`, "",
-	},
+func onOrg(p rules.Placement) rules.Placement {
+	p.TargetType = rules.TargetScope
+	p.ScopeKind = tenancy.KindOrg
+
+	return p
 }
 
-// pairTargets are the fields of a rule for each kind of target.
-var pairTargets = []string{
-	`"targets":[{"target_type":"principal","target_id":"$ACTOR"}]`,
-	`"targets":[{"target_type":"object_type","target_id":"note"}]`,
-	`"targets":[{"target_type":"object","target_id":"$note"}]`,
-	`"targets":[{"target_type":"scope","target_id":"$team"}]`,
-	`"targets":[{"target_type":"scope","target_id":"$org"}]`,
-	`"targets":[{"target_type":"scope","target_id":"$org"}],"reach":"organization"`,
-	`"targets":[{"target_type":"scope","target_id":"$org"}],"reach":"organization","effects":false`,
-	`"targets":[{"target_type":"scope","target_id":"$org"}],"effects":false`,
+var pairTargets = []pairTarget{
+	{"$ACTOR", "", rules.Placement{TargetType: rules.TargetPrincipal}},
+	{"note", "", rules.Placement{TargetType: rules.TargetObjectType}},
+	{"secret", "", rules.Placement{TargetType: rules.TargetObjectType, IsSecret: true}},
+	{"$note", "", rules.Placement{TargetType: rules.TargetObject}},
+	{"$env", "", rules.Placement{TargetType: rules.TargetEnvironment}},
+	{"$con", "", rules.Placement{TargetType: rules.TargetConnector}},
+	{"$team", "", rules.Placement{TargetType: rules.TargetScope}},
+	{"$env_scope", "", rules.Placement{TargetType: rules.TargetScope, ScopeKind: tenancy.KindEnvironment}},
+	{"$org", "", onOrg(rules.Placement{})},
+	{"$org", callsOnly, onOrg(rules.Placement{CallsOnly: true})},
+	{"$org", wholeOrg, onOrg(rules.Placement{WholeOrg: true})},
+	{"$org", wholeOrg + callsOnly, onOrg(rules.Placement{WholeOrg: true, CallsOnly: true})},
 }
 
-var pairConditions = []string{
-	"", `,"object_type":"note"`, `,"role":["owner","admin","member"]`, `,"role":"admin"`, `,"scope_id":"$team"`,
+// pairCondition is a condition that a rule has besides its action.
+type pairCondition struct {
+	name, value string
+	// isNarrow is set if the value leaves out some calls. Such a rule may deny less than the table states.
+	isNarrow bool
 }
 
-// For each action, target and kind of condition, rule.evaluate predicts the real call. If the table of actions has the
-// pair as one that denies nothing, the call succeeds.
+var pairConditions = []pairCondition{
+	{},
+	{name: "paths", value: `["data.n","data.metadata.n"]`},
+	{name: "paths", value: `"data.other"`, isNarrow: true},
+	{name: "stage", value: `"draft"`},
+	{name: "stage", value: `"final"`, isNarrow: true},
+	{name: "object_type", value: `["note","secret","weir.file"]`},
+	{name: "role", value: `["owner","admin","member","editor","viewer"]`},
+	{name: "role", value: `"admin"`, isNarrow: true},
+	{name: "scope_id", value: `["$org","$team","$env_scope","$outgoing"]`},
+	{name: "scope_id", value: `"$team"`, isNarrow: true},
+}
+
+// conditionsFor returns the conditions that are tested with an action. In the small size, only the actions that paths
+// or stage can match get further conditions.
+func conditionsFor(action string) []pairCondition {
+	writes := action == "create" || action == "update"
+
+	return slices.DeleteFunc(slices.Clone(pairConditions), func(c pairCondition) bool {
+		switch {
+		case c.name == "paths":
+			return !writes // rule.create refuses the others
+		case c.name == "", c.name == "stage" && action == "stage_transition":
+			return false
+		}
+
+		return size.Of(true, false)
+	})
+}
+
+// pairRule is a rule that denies an action.
+type pairRule struct {
+	action    string
+	target    pairTarget
+	condition pairCondition
+}
+
+func rulesAgainst(action string) (all []pairRule) {
+	for _, target := range pairTargets {
+		for _, condition := range conditionsFor(action) {
+			all = append(all, pairRule{action, target, condition})
+		}
+	}
+
+	return all
+}
+
+// String returns the fields of the rule for rule.create.
+func (r pairRule) String() string {
+	conditions := fmt.Sprintf(`"action":%q`, r.action)
+	if r.condition.name != "" {
+		conditions += fmt.Sprintf(`,%q:%s`, r.condition.name, r.condition.value)
+	}
+
+	return fmt.Sprintf(`"conditions":{%s},"targets":[{"target_type":%q,"target_id":%q}]%s`,
+		conditions, r.target.placement.TargetType, r.target.id, r.target.fields)
+}
+
+func (r pairRule) placement() rules.Placement {
+	p := r.target.placement
+	p.ByPaths = r.condition.name == "paths"
+	p.ByStage = r.condition.name == "stage"
+	p.ByType = r.condition.name == "object_type"
+	p.ByRole = r.condition.name == "role"
+	p.ByScope = p.ByRole || r.condition.name == "scope_id"
+
+	return p
+}
+
+// For each action of the table, each kind of target and each kind of condition, rule.evaluate, rule.explain and
+// access.check predict the real calls. The table has a pair as enforced if and only if such a rule denies one of them.
 func TestEvaluateAgreesWithCalls(t *testing.T) {
 	t.Parallel()
-	for _, c := range pairCalls {
-		for caller := range strings.FieldsSeq(c.callers) {
-			operation, _, _ := strings.Cut(c.line, " ")
-			t.Run(c.action+" by "+operation+" as "+caller, func(t *testing.T) {
-				t.Parallel()
-				if !c.succeeds(c.prepare(t, caller), caller) {
-					t.Fatalf("%s fails without a rule: %s", c.line, c.prepare(t, caller).Problem(caller+" "+c.line))
-				}
+	for _, a := range rules.Actions() {
+		if a.IsGeneralTerm() {
+			continue
+		}
 
-				for _, target := range pairTargets {
-					for _, condition := range size.Of(pairConditions[:1], pairConditions) {
-						c.compare(t, caller, fmt.Sprintf(`"conditions":{"action":%q%s},%s`, c.action, condition, target))
+		t.Run(a.Name, func(t *testing.T) {
+			t.Parallel()
+			if len(pairCalls[a.Name]) == 0 {
+				t.Fatalf("pairCalls has no call with the action %s; add one", a.Name)
+			}
+
+			isExcepted := func(c pairCall) bool { return c.isExcepted }
+			if got := slices.ContainsFunc(pairCalls[a.Name], isExcepted); got != (a.Except != "") {
+				t.Errorf("pairCalls has an excepted call: %t, but the exception of the table is %q", got, a.Except)
+			}
+
+			observed := map[pairRule]rules.Coverage{}
+			for _, c := range pairCalls[a.Name] {
+				for caller := range strings.FieldsSeq(c.callers) {
+					for _, r := range c.denyingRules(t, caller, rulesAgainst(a.Name)) {
+						observed[r] = max(observed[r], c.coverage())
 					}
 				}
-			})
-		}
+			}
+
+			for _, r := range rulesAgainst(a.Name) {
+				compareWithTable(t, r, observed[r])
+			}
+		})
 	}
 }
 
-func (c pairCall) prepare(t *testing.T, caller string) *story.Store {
+var coverageNames = [...]string{
+	rules.NoCalls: "no call", rules.FurtherCalls: "only further calls", rules.MeantCalls: "the calls of the action",
+}
+
+func compareWithTable(t *testing.T, r pairRule, got rules.Coverage) {
 	t.Helper()
-	s := story.New(t, testkit.New(t))
-	s.Play(strings.ReplaceAll(pairWorld+"\n"+c.before, "ACTOR", caller))
+	a := rules.ActionOf(r.action)
+	p := r.placement()
+	want := a.Coverage(p)
+
+	// On an object or an environment, only the creation of its files or its objects can be meant.
+	onEnv := p.ScopeKind == tenancy.KindEnvironment
+	if r.action == "create" && got == rules.FurtherCalls && (onEnv || p.TargetType == rules.TargetObject) {
+		got = rules.MeantCalls
+	}
+
+	// For the other actions, the scope of an environment counts like team.
+	mayDenyLess := r.condition.isNarrow || (onEnv && a.On&(rules.OnEnv|rules.OnNewObject) == 0)
+	if got > want || (got < want && !mayDenyLess) {
+		t.Errorf("a rule with %s denies %s, but by the table %s", r, coverageNames[got], coverageNames[want])
+	}
+}
+
+// denyingRules returns the rules that deny the call, and compares that with the answers of the queries.
+//
+// A call that succeeds changes the store. So it is made only once for all rules that the queries expect to let it pass.
+func (c pairCall) denyingRules(t *testing.T, caller string, all []pairRule) (denying []pairRule) {
+	t.Helper()
+	s := c.prepare(t, caller)
+
+	var passing []pairRule
+	for _, r := range all {
+		s.create(r)
+		if !s.predictsDenial(r) {
+			passing = append(passing, r)
+		} else if s.call() != "" {
+			denying = append(denying, r)
+		} else {
+			t.Errorf("%s: the call succeeds with %s, but rule.evaluate denies it", s, r)
+			s = c.prepare(t, caller)
+
+			continue
+		}
+
+		s.play(`root rule.archive {"id":"$rule"}`)
+	}
+
+	if s.call(passing...) == "" {
+		return denying
+	}
+
+	if problem := c.prepare(t, caller).call(); problem != "" {
+		t.Fatalf("%s: the call fails without a rule: %s", s, problem)
+	}
+
+	for _, r := range passing {
+		if problem := c.prepare(t, caller).call(r); problem != "" {
+			t.Errorf("%s: rule.evaluate does not deny the call with %s, but it fails: %.200s", s, r, problem)
+			denying = append(denying, r)
+		}
+	}
+
+	return denying
+}
+
+// pairStore is a store that is ready for one call by one caller.
+type pairStore struct {
+	*story.Store
+	pairCall
+	t      *testing.T
+	caller string
+}
+
+func (c pairCall) prepare(t *testing.T, caller string) *pairStore {
+	t.Helper()
+	s := &pairStore{Store: story.New(t, testkit.Bare(t, memdb.New())), pairCall: c, t: t, caller: caller}
+	addPartner(t, s.Store)
+	s.play(pairWorld)
+
+	s.Names["scope"] = s.Names["team"]
+	if caller == "ada" {
+		s.Names["scope"] = s.Names["org"]
+		s.play(`una membership.change_role {"id":"$of_otto","new_role":"admin"}`)
+	}
+
+	s.play(sharedNote)
+	s.play(c.before)
+	if c.isAnonymous {
+		s.Callers[caller] = s.Solo
+	}
 
 	return s
 }
 
-func (c pairCall) succeeds(s *story.Store, caller string) bool {
-	return s.Problem(caller+" "+c.line) == ""
+func (s *pairStore) String() string {
+	operation, _, _ := strings.Cut(s.line, " ")
+
+	return operation + " as " + s.caller
 }
 
-// compare creates a rule with some fields, and compares its findings and its evaluation with the call.
-func (c pairCall) compare(t *testing.T, caller, fields string) {
-	t.Helper()
-	s := c.prepare(t, caller)
-	fields = strings.ReplaceAll(fields, "ACTOR", caller)
-	created := s.Play(`root rule.create {"name":"r","rule_type":"access","effect":"deny",` + fields + `}`)
+func (s *pairStore) play(script string) []byte {
+	s.t.Helper()
 
-	var evaluation struct{ Verdict string }
-	question := fmt.Sprintf(`root rule.evaluate {"principal_id":"$%s","action":%q,%s}`, caller, c.action, c.about)
-	if err := json.Unmarshal(s.Play(question), &evaluation); err != nil {
-		t.Fatal(err)
-	}
+	return s.Play(strings.ReplaceAll(script, "ACTOR", s.caller))
+}
 
-	denied := !c.succeeds(s, caller)
-	if denied != (evaluation.Verdict == rules.Deny) {
-		t.Errorf("with %s, the verdict is %s, but the call is denied: %t", fields, evaluation.Verdict, denied)
-	}
+// create creates a rule, and compares its findings with the table.
+func (s *pairStore) create(r pairRule) {
+	s.t.Helper()
+	created := s.play(`root rule.create {"name":"r","rule_type":"access","effect":"deny",` + r.String() + `} rule=id`)
 
-	if denied && strings.Contains(string(created), `"not-enforced"`) {
-		t.Errorf("with %s, the call is denied, but the rule has the finding not-enforced", fields)
-	}
-
-	if !denied && c.wouldBeCovered(fields) && !strings.Contains(string(created), `"not-enforced"`) {
-		t.Errorf("with %s, the call succeeds, but the rule has no finding not-enforced", fields)
+	got := strings.Contains(string(created), `"not-enforced"`)
+	want := rules.ActionOf(r.action).Coverage(r.placement()) != rules.MeantCalls
+	if got != want && !r.condition.isNarrow {
+		s.t.Errorf("a rule with %s has the finding not-enforced: %t, want %t", r, got, want)
 	}
 }
 
-// wouldBeCovered reports whether a rule with some fields appears to cover the call. A role, a scope and an organization
-// without reach leave out some callers by design, and a guard for objects does not appear to cover a call about
-// something else.
-func (c pairCall) wouldBeCovered(fields string) bool {
-	throughScope := strings.Contains(fields, `"scope"`) && !strings.Contains(fields, `"reach"`)
-	if strings.Contains(fields, `"role"`) || strings.Contains(fields, `"scope_id"`) || throughScope {
-		return false
+// call creates some rules and makes the real call. It returns the problem, or "" if the call succeeds.
+func (s *pairStore) call(with ...pairRule) string {
+	s.t.Helper()
+	for _, r := range with {
+		s.create(r)
 	}
 
-	if strings.Contains(c.about, "note") {
-		return c.action != "create" || !strings.Contains(fields, "$note")
+	s.Solo.Clock.Advance(time.Second) // frequent denials would not reach the state machine
+
+	return s.Problem(s.caller + "+env " + strings.ReplaceAll(s.line, "ACTOR", s.caller))
+}
+
+// answer has the fields that the test reads from the outputs of the queries.
+type answer struct {
+	Verdict string
+	Allowed bool
+}
+
+func (s *pairStore) ask(query, action, about string) (a answer) {
+	s.t.Helper()
+	output := s.play(fmt.Sprintf(`%s {"principal_id":"$ACTOR","action":%q,%s}`, query, action, about))
+	if err := json.Unmarshal(output, &a); err != nil {
+		s.t.Fatalf("%s: %v", query, err)
 	}
 
-	return !strings.Contains(fields, "note")
+	return a
+}
+
+// predictsDenial reports whether rule.evaluate denies the call. The other queries must agree with it.
+func (s *pairStore) predictsDenial(r pairRule) bool {
+	s.t.Helper()
+	if s.isExcepted {
+		return rules.ActionOf(r.action).DeniesCaller(r.placement())
+	}
+
+	if s.about == "" {
+		return s.call() != ""
+	}
+
+	about := s.about
+	if s.caller != connectorCaller {
+		about += `,"environment_id":"$env"`
+	}
+
+	action := cmp.Or(s.askedAs, r.action)
+	verdict := s.ask("root rule.evaluate", action, about).Verdict
+	if got := s.ask("root rule.explain", action, about).Verdict; got != verdict {
+		s.t.Errorf("%s: with %s, rule.explain answers %s, but rule.evaluate %s", s, r, got, verdict)
+	}
+
+	denied := verdict == rules.Deny
+	if allowed, accepted := s.check(action); accepted && allowed == denied {
+		s.t.Errorf("%s: with %s, access.check answers allowed=%t, but rule.evaluate %s", s, r, allowed, verdict)
+	}
+
+	return denied
+}
+
+// check returns the answer of access.check for the object and the scope of the call, if it accepts these questions.
+func (s *pairStore) check(action string) (allowed, accepted bool) {
+	s.t.Helper()
+	if s.unchecked != "" || s.caller == connectorCaller {
+		return false, false
+	}
+
+	var about struct {
+		Object string   `json:"object_id"`
+		Type   string   `json:"object_type"`
+		Scopes []string `json:"scope_ids"`
+	}
+	if err := json.Unmarshal([]byte("{"+s.about+"}"), &about); err != nil {
+		s.t.Fatalf("%s: %v", s.about, err)
+	}
+
+	a := rules.ActionOf(action)
+	if about.Type != "" || (about.Object != "" && a.Object == op.None) || (about.Scopes != nil && a.Scope == op.None) {
+		return false, false
+	}
+
+	allowed = true
+	if about.Object != "" {
+		question := aboutNote
+		if strings.Contains(s.about, changesN) {
+			question += changesN
+		}
+
+		allowed = s.ask("root+env access.check", action, question).Allowed
+	}
+
+	for _, scope := range about.Scopes {
+		allowed = allowed && s.ask("root+env access.check", action, fmt.Sprintf(`"scope_id":%q`, scope)).Allowed
+	}
+
+	return allowed, true
 }
