@@ -196,11 +196,12 @@ func (c pairCall) denyingRules(t *testing.T, caller string, all []pairRule) (den
 	var passing []pairRule
 	for _, r := range all {
 		s.create(r)
-		if !s.predictsDenial(r) {
+		switch {
+		case !s.predictsDenial(r):
 			passing = append(passing, r)
-		} else if s.call() != "" {
+		case s.call() != "":
 			denying = append(denying, r)
-		} else {
+		default:
 			t.Errorf("%s: the call succeeds with %s, but rule.evaluate denies it", s, r)
 			s = c.prepare(t, caller)
 

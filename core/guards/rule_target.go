@@ -157,11 +157,12 @@ func notEnforced(a rules.Action, p rules.Placement, pointer string) finding {
 		x.Detail = fmt.Sprintf("here, a rule against %s %s", a.Name, a.Gap)
 	}
 
-	if a.Instead != "" && rules.ActionOf(a.Instead).Coverage(p) == rules.MeantCalls {
+	switch {
+	case a.Instead != "" && rules.ActionOf(a.Instead).Coverage(p) == rules.MeantCalls:
 		x.Fix = "deny " + a.Instead
-	} else if a.On&rules.Objects != 0 && p.TargetType == rules.TargetScope && !p.ByPaths && !p.ByStage {
+	case a.On&rules.Objects != 0 && p.TargetType == rules.TargetScope && !p.ByPaths && !p.ByStage:
 		x.Fix = "bind the rule to the type, or to the organization with the reach organization"
-	} else if a.On&rules.OnEnv != 0 && p.TargetType == rules.TargetScope && a.Coverage(plain) == rules.NoCalls {
+	case a.On&rules.OnEnv != 0 && p.TargetType == rules.TargetScope && a.Coverage(plain) == rules.NoCalls:
 		x.Fix = "bind the rule to the scope of the environment, or to the organization with the reach organization"
 	}
 
