@@ -99,7 +99,7 @@ func NewWiring() Wiring {
 		},
 		Objects:    objectCallbacks(),
 		References: references.Wiring{Holds: lifecycle.HeldBy},
-		Contract:   contract.Wiring{Findings: guards.OfContract},
+		Contract:   contract.Wiring{Findings: guards.OfContract, IsUncovered: references.IsUncovered},
 		Unique:     unique.Wiring{Findings: guards.OfUnique},
 		Consent:    consent.Wiring{Accepted: access.Accepted, Joined: tenancy.Joined},
 		Access:     access.Wiring{ReadsAreStrict: reads.AreStrict},

@@ -3,6 +3,7 @@ package verbs
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -12,6 +13,7 @@ import (
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/registry/contract"
 )
 
@@ -34,15 +36,19 @@ func (v contractCheck) run(c *cobra.Command, runner op.Runner, call *op.Call) er
 		if err != nil {
 			return err
 		}
+
 		var page contract.CheckPage
 		if err := json.Unmarshal(reply.Output, &page); err != nil {
 			return fmt.Errorf("the response is not a page: %w", err)
 		}
+
 		whole.Checked, whole.Revision, whole.Items = whole.Checked+page.Checked, page.Revision, append(whole.Items, page.Items...)
 		failed += len(page.Items)
+		whole.SetFindings(mergeFindings(optional.Or(whole.Findings, nil), optional.Or(page.Findings, nil)))
 		if v.target.Output == output.Table {
 			whole.Items = whole.Items[:min(len(whole.Items), shownFailures)]
 		}
+
 		if !page.HasMore {
 			return v.show(c, whole, failed)
 		}
@@ -50,7 +56,26 @@ func (v contractCheck) run(c *cobra.Command, runner op.Runner, call *op.Call) er
 	}
 }
 
+// mergeFindings appends the new findings of a page, up to shownFailures for each code.
+func mergeFindings(all, more []op.GuardFinding) []op.GuardFinding {
+	count := map[string]int{}
+	for _, x := range all {
+		count[x.Code]++
+	}
+
+	for _, x := range more {
+		if count[x.Code] < shownFailures && !slices.Contains(all, x) {
+			count[x.Code]++
+			all = append(all, x)
+		}
+	}
+
+	return all
+}
+
 func (v contractCheck) show(c *cobra.Command, whole contract.CheckPage, failed int) (err error) {
+	WarnOf(c, whole.Findings)
+
 	totals := fmt.Sprintf("%d of %d objects would fail\n", failed, whole.Checked)
 	if v.target.Output.ForPeople() {
 		var text strings.Builder

@@ -26,6 +26,16 @@ func TestContractCheckFollowsItsCursor(t *testing.T) {
 	}
 }
 
+func TestContractCheckPrintsEachFindingOnce(t *testing.T) {
+	const page = `{"checked":5,"items":[],"findings":[{"code":"field-hidden","pointer":"","detail":"a","fix":"b"}]`
+
+	s := &verbsShell{replies: []string{page + `,"next_cursor":"7:a","has_more":true}`, page + `}`}}
+	out, err := s.run(t, "", "contract", "check", "invoice")
+	if err != nil || strings.Count(out, "a; b (field-hidden)") != 1 {
+		t.Errorf("contract check of two pages with the same finding: got %v after\n%s\nwant one warning", err, out)
+	}
+}
+
 func TestSchemaFromAFile(t *testing.T) {
 	for _, row := range []struct{ prefix, name, content, want string }{
 		{"@", "a.json", "\uFEFF{\"maximum\":1.10}\r\n", `{"maximum":1.10}`},

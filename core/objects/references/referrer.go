@@ -4,6 +4,7 @@ package references
 import (
 	"slices"
 
+	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/change"
 	"github.com/weir-store/weir/core/op"
@@ -137,6 +138,28 @@ func (r *referrer) targetsOf(d *contract.Declared) []urn.ID {
 		}
 	}
 	return nil
+}
+
+// IsUncovered reports whether the data of an object have an ID at the path of a reference to which its on_delete does
+// not apply, because it was set before the declaration. It returns false if the path is hidden from the caller,
+// and for data that are not the current ones, since the rows have no past.
+func IsUncovered(v *op.View, h *objects.Header, data canon.Value, d *contract.Declared) bool {
+	if d.OnDelete == contract.Keep || !takesPart(h) || v.Mask(h.ID).Affects(d.Names) {
+		return false
+	}
+
+	if now, ok := objects.Find(v.Now, h.ID); !ok || now.Version != h.Version || v.Branch() != "" {
+		return false
+	}
+
+	var covered []urn.ID
+	if r, ok := load(v.Now, h.ID); ok && r.Version == h.Version {
+		covered = r.targetsOf(d)
+	}
+
+	return slices.ContainsFunc(d.In(data), func(value contract.Occurrence) bool {
+		return value.ID() != "" && !slices.Contains(covered, value.ID())
+	})
 }
 
 // binding returns the header of the referrer, and its references to a target that are in effect with one value of on_delete.

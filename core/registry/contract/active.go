@@ -26,3 +26,25 @@ func ActiveTypes(v state.View, org urn.ID, limit int) (types []string) {
 
 	return types
 }
+
+// Name identifies a contract by its organization and its type.
+type Name struct {
+	OrgID urn.ID
+	Type  string
+}
+
+// ActiveInOrgs returns the names of the first active contracts of all organizations. It does not read their schemas.
+func ActiveInOrgs(v state.View, limit int) (names []Name) {
+	prefix := state.Key(key.ContractActive)
+	rows := active.Open(v, state.Range{Prefix: prefix})
+	defer rows.Close()
+
+	for len(names) < limit && rows.Next() {
+		parts := key.DecodeParts(rows.Key()[len(prefix):])
+		if org := urn.ID(parts.String()); org != "" {
+			names = append(names, Name{org, parts.String()})
+		}
+	}
+
+	return names
+}

@@ -1,12 +1,14 @@
 package contract
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -14,6 +16,9 @@ import (
 
 // listsPerPage is the number of pages of object.list that one page of a check covers.
 const listsPerPage = op.PageScan / op.MaxLimit
+
+// maxPageFindings limits the findings in one page of a check.
+const maxPageFindings = 50
 
 // CheckInput selects a page of the objects of a type.
 type CheckInput struct {
@@ -35,6 +40,7 @@ type CheckPage struct {
 	Revision   uint64          `json:"revision" doc:"the revision of the objects and the contracts; the same for all pages"`
 	NextCursor op.Cursor       `json:"next_cursor" doc:"pass it as cursor to get the next page; null on the last page"`
 	HasMore    bool            `json:"has_more" doc:"whether there may be more objects"`
+	op.Examined
 }
 
 // Check validates the stored objects of a type.
@@ -118,6 +124,8 @@ type checker struct {
 	size int
 	// references reports whether the stored contracts are checked, and so their references too.
 	references bool
+	// reported has the hidden paths and the references for which the page has a finding.
+	reported []string
 }
 
 func (c *checker) check(o *objects.Object) {
@@ -125,13 +133,13 @@ func (c *checker) check(o *objects.Object) {
 		return
 	}
 	c.page.Checked++
-	errors, f := violations(validatorFor(c.view, c.view.Mask(o.ID)), c.schemas, o.Data, &c.budget)
+	errors, f := violations(c.validator(o.ID), c.schemas, o.Data, &c.budget)
 	c.budget.Spend(len(o.Data) / 2) // reading and parsing
 	if f != nil {
 		errors = []fault.Item{{Pointer: "/data", Code: string(f.Code), Detail: f.Detail}}
 	}
 	if c.references {
-		errors = append(errors, dangling(c.view, o, &c.budget, MaxErrors-len(errors))...)
+		errors = append(errors, c.checkReferences(o, MaxErrors-len(errors))...)
 	}
 	for _, e := range errors {
 		c.size += 64 + len(e.Pointer) + len(e.Detail)
@@ -139,6 +147,38 @@ func (c *checker) check(o *objects.Object) {
 	if len(errors) > 0 {
 		c.page.Items = append(c.page.Items, FailingObject{o.ID, o.Version, shown(errors)})
 	}
+}
+
+// validator returns the validator for the data of an object as the caller reads them, and reports their hidden paths.
+func (c *checker) validator(object urn.ID) Validator {
+	mask := c.view.Mask(object)
+	val := validatorFor(c.view, mask)
+	if mask == nil {
+		return val
+	}
+
+	for _, path := range mask.Paths() {
+		if c.isNew("hidden " + path) {
+			c.report(hiddenField(path))
+		}
+	}
+
+	return redactedValidator{val, mask}
+}
+
+// isNew reports whether the page has no finding about a subject yet, and has room for one. It then notes the subject.
+func (c *checker) isNew(subject string) bool {
+	if len(c.reported) == maxPageFindings || slices.Contains(c.reported, subject) {
+		return false
+	}
+
+	c.reported = append(c.reported, subject)
+
+	return true
+}
+
+func (c *checker) report(x op.GuardFinding) {
+	c.page.SetFindings(append(optional.Or(c.page.Findings, nil), x))
 }
 
 // isFull reports whether the next object might get fewer steps than a write of it would.

@@ -1,14 +1,21 @@
 package contract
 
 import (
+	"fmt"
+
+	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
 )
 
 // Wiring contains the callbacks of this package; see state.Wiring.
 type Wiring struct {
 	// Findings returns the reasons why a contract has less effect than it appears to have. Only queries call it.
 	Findings func(v *op.View, c *Contract) []op.GuardFinding
+	// IsUncovered reports whether the caller can see an ID in the data of an object to which on_delete does not apply.
+	IsUncovered func(v *op.View, h *objects.Header, data canon.Value, d *Declared) bool
 }
 
 // examinedBytes is the part of pageBytes that the findings of one contract take, since they read further rows.
@@ -22,4 +29,23 @@ func (c *Contract) shown(v *op.View, withFindings bool) Contract {
 	}
 
 	return out
+}
+
+// Uncovered returns the finding for an object for which Wiring.IsUncovered holds.
+func (r *ObjectReference) Uncovered(referrer urn.ID, pointer string) op.GuardFinding {
+	const format = "on_delete %s does not apply to the values of %s that were set before its declaration, as in %s"
+
+	return op.GuardFinding{
+		Code: "referrers-not-covered", Pointer: pointer, Detail: fmt.Sprintf(format, r.OnDelete, r.Path, referrer),
+		Fix: "in each such object, set the field to null and then back to the ID",
+	}
+}
+
+// hiddenField returns the finding for a path that a check could not validate.
+func hiddenField(path string) op.GuardFinding {
+	const format = "a rule hides %.200s from you in some objects, so it was not checked there"
+
+	return op.GuardFinding{
+		Code: "field-hidden", Detail: fmt.Sprintf(format, path), Fix: "run the check as a principal that reads the field",
+	}
 }

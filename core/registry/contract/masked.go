@@ -10,6 +10,9 @@ import (
 	"github.com/weir-store/weir/core/rules/redaction"
 )
 
+// codeRedacted is the code of the violation that replaces all violations of hidden fields.
+const codeRedacted = "redacted"
+
 // maskedValidator is a Validator whose violations name no hidden path. Its verdicts are unchanged.
 type maskedValidator struct {
 	Validator
@@ -63,7 +66,39 @@ func (m maskedValidator) Validate(s Schema, data canon.Value, budget *Budget) ([
 		}
 	}
 	if len(errors) == 0 {
-		errors = append(errors, fault.Item{Pointer: "/data", Code: "redacted", Detail: "has an invalid field that is hidden from you; ask a principal that reads all of it"})
+		const detail = "has an invalid field that is hidden from you; ask a principal that reads all of it"
+		errors = append(errors, fault.Item{Pointer: "/data", Code: codeRedacted, Detail: detail})
 	}
+
 	return errors, f
+}
+
+// redactedValidator is a Validator for data to which a mask was applied. It drops the violations that the mask itself
+// can cause, in hidden values and in the lists and objects around them.
+type redactedValidator struct {
+	Validator
+	mask *redaction.Mask
+}
+
+// Validate implements Validator.
+func (r redactedValidator) Validate(s Schema, data canon.Value, budget *Budget) ([]fault.Item, *fault.Fault) {
+	errors, f := r.Validator.Validate(s, data, budget)
+
+	return slices.DeleteFunc(errors, r.mayBeCausedByMask), f
+}
+
+func (r redactedValidator) mayBeCausedByMask(e fault.Item) bool {
+	if e.Code == codeRedacted {
+		return true
+	}
+
+	var names []string
+	for _, token := range strings.Split(e.Pointer, "/")[2:] {
+		if strings.Trim(token, "0123456789") != "" {
+			names = append(names, canon.PointerName(token))
+		}
+	}
+
+	// A mask changes neither the type nor the presence of a value that it shows.
+	return e.Code != "type" && e.Code != "required" && e.Code != "additionalProperties" && r.mask.Affects(names)
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -71,8 +72,10 @@ func (r *ObjectReference) Violation(pointer string) fault.Item {
 	return fault.Item{Pointer: pointer, Code: CodeReference, Detail: detail}
 }
 
-// dangling returns at most limit violations for the references of an object that have no target for the caller. It skips hidden paths.
-func dangling(v *op.View, o *objects.Object, budget *Budget, limit int) (errors []fault.Item) {
+// checkReferences returns at most limit violations for the references of an object that have no target for the caller.
+// It also reports those to which on_delete does not apply. It skips hidden paths.
+func (c *checker) checkReferences(o *objects.Object, limit int) (errors []fault.Item) {
+	v := c.view
 	h, ok := objects.Find(v, o.ID)
 	if !ok || h.IsImport() { // a copy has the partner's IDs
 		return nil
@@ -87,11 +90,16 @@ func dangling(v *op.View, o *objects.Object, budget *Budget, limit int) (errors 
 		if mask.Affects(r.Names) {
 			continue
 		}
+
+		if state.Wired[Wiring](v.Now).IsUncovered(v, h, data, &r) && c.isNew(string(r.ContractID)+" "+r.Path) {
+			c.report(r.Uncovered(h.ID, ""))
+		}
+
 		for _, value := range r.In(data) {
 			if len(errors) >= limit {
 				return errors
 			}
-			budget.Spend(targetSteps)
+			c.budget.Spend(targetSteps)
 			if _, ok := r.Target(v, value.ID(), h.OrgID); !ok {
 				errors = append(errors, r.Violation(value.Pointer))
 			}

@@ -51,6 +51,11 @@ func (c *Contract) schema() Schema {
 	return Schema{Text: c.Schema, Digest: c.Digest, AssertFormats: c.Formats != FormatsAnnotate, Edition: c.edition()}
 }
 
+// Violations is Validator.Validate for the schema of the contract.
+func (c *Contract) Violations(val Validator, data canon.Value, budget *Budget) ([]fault.Item, *fault.Fault) {
+	return val.Validate(c.schema(), data, budget)
+}
+
 // Steps is the budget of one validation, and sharedSteps is shared by all validations of a call. A step takes at most 50 ns.
 const (
 	Steps       = 2_000_000
