@@ -165,6 +165,11 @@ func (x *schemaSearch) visitKeyword(held subschema, keyword schemaKeyword, value
 // checkUnknown reports a keyword that is neither known nor an annotation.
 func (x *schemaSearch) checkUnknown(held subschema) {
 	name := held.token
+	if name == "writeOnly" && held.isBool(true) {
+		x.ignored("keyword-ignored", held, "because a contract hides nothing from readers",
+			"hide the field with a redaction rule, and remove the keyword")
+	}
+
 	if isAnnotation(name) || len(x.found) == maxSchemaFindings {
 		return
 	}

@@ -2,6 +2,8 @@ package guards_test
 
 import (
 	"fmt"
+	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -55,6 +57,7 @@ func TestMistakesInSchemas(t *testing.T) {
 		{`{"properties":{"additionalProperties":false}}`, "keyword-misplaced /schema/properties/additionalProperties"},
 
 		{withField(`{"type":"string","nullable":true}`), "keyword-ignored" + n + "nullable"},
+		{withField(`{"type":"string","writeOnly":true}`), "keyword-ignored" + n + "writeOnly hide the field"},
 		{withField(`{"additionalItems":false}`), "keyword-ignored" + n + "additionalItems"},
 		{`{` + draft7 + `,"unevaluatedProperties":false}`, "keyword-ignored /schema/unevaluatedProperties"},
 		{`{` + draft7 + `,"$ref":"#/definitions/a","definitions":{"a":{}},"required":["n"]}`, "keyword-ignored /schema/req"},
@@ -100,7 +103,7 @@ func TestCorrectSchemasHaveNoFindings(t *testing.T) {
 			"required":{"type":"boolean"},"properties":{"type":"object"},"type":{"const":{"min":1}},"data":{}}}`,
 		"pydantic": `{"$defs":{"Cat":{"properties":{"kind":{"const":"cat","title":"Kind","type":"string"}},"type":"object"}},
 			"title":"Owner","type":"object","required":["id"],"additionalProperties":false,"properties":{
-			"id":{"format":"uuid4","type":"string"},"key":{"format":"password","type":"string","writeOnly":true},
+			"id":{"format":"uuid4","type":"string"},"key":{"format":"password","type":"string","readOnly":true},
 			"born":{"anyOf":[{"format":"date","type":"string"},{"type":"null"}],"default":null},
 			"pair":{"maxItems":2,"prefixItems":[{"type":"integer"},{"type":"string"}],"type":"array"},
 			"pet":{"discriminator":{"propertyName":"kind"},"oneOf":[{"$ref":"#/$defs/Cat"}]}}}`,
@@ -111,6 +114,8 @@ func TestCorrectSchemasHaveNoFindings(t *testing.T) {
 		"openapi": `{"$ref":"#/components/schemas/Pet","components":{"schemas":{"Pet":{"type":"object","x-model":{"a":1},
 			"xml":{"name":"pet"},"properties":{"id":{"type":"integer","format":"int64","example":10,"nullable":false},
 			"tag":{"type":["string","null"],"maxLength":9,"nullable":true,"deprecated":true}}}}}}`,
+		"annotations":   withField(`{"writeOnly":false,"contentEncoding":"base64","contentMediaType":"image/png"}`),
+		"forbidden":     withField(`{"not":{"pattern":"^[0-9]{5}"}}`),
 		"own container": `{"$ref":"#/models/a","models":{"a":{"required":["n"]}}}`,
 	}
 
@@ -118,6 +123,25 @@ func TestCorrectSchemasHaveNoFindings(t *testing.T) {
 	for name, schema := range schemas {
 		if got := findingsOfSet(t, root, contract.SetInput{Schema: op.Value(schema)}); got != nil {
 			t.Errorf("contract.set with the schema %q: got %q, want no findings", name, got)
+		}
+	}
+}
+
+func TestAnchorsOfPatterns(t *testing.T) {
+	t.Parallel()
+
+	mistakes := strings.Fields(`^[0-9]{5} ^[a-z]* ^\d+ [0-9]{5}$ ^[a-z][a-z0-9_]* ^INV-\d{5} ^.{1,8} (?i)\A[a-z]+
+		^a|b$ ^open|paid|closed$ ^\d{5}|\d{9}$ ^$|[0-9]{5} ^[|(]+ ^[a-z]+|^x$`)
+	correct := strings.Fields(`^[0-9]{5}$ ^https:// \.pdf$ ^https?://.+ ^https://\S+ \.[a-z]{3}$ ^[A-Z] [0-9]$ \S ^.{8,}
+		^(a|b)$ ^a$|^b$ ^a|^b a$|b$ ^https://|\.pdf$ ^$|^[0-9]{5}$ (?i)\A[a-z]+\z ^[a|b]+$ ^\p{L} ^[a-z]+\$ ^[a-z].*
+		^(?=.*[A-Z]{2}) ^\d+\\$ |`)
+
+	root := testkit.New(t).Admin()
+	for _, pattern := range slices.Concat(mistakes, correct) {
+		schema := withField(`{"pattern":` + strconv.Quote(pattern) + `}`)
+		got := findingsOfSet(t, root, contract.SetInput{Schema: op.Value(schema)})
+		if want := slices.Contains(mistakes, pattern); (got != nil) != want {
+			t.Errorf("contract.set with the pattern %s: got %q, want a finding: %t", pattern, got, want)
 		}
 	}
 }

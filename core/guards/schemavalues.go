@@ -49,25 +49,36 @@ func formatFix(name string) string {
 	return "add a pattern, or begin its name with x- if it is an annotation"
 }
 
-// checkPattern reports a pattern such as [0-9]{5}, which seems to describe a whole text but matches any part of one.
+// checkPattern reports a pattern such as [0-9]{5} or ^[0-9]{5}, which seems to describe a whole text but matches a part
+// of one.
 func (x *schemaSearch) checkPattern(held subschema) {
-	pattern := held.value.Text
-	hasPrefix := func(prefix string) bool { return strings.HasPrefix(pattern, prefix) }
-	if !slices.ContainsFunc([]string{"[", `\d`, `\w`}, hasPrefix) {
+	if isNegated(held) {
 		return
 	}
 
-	// A final .* and the braces of \p{L} show nothing about the intent.
-	body := pattern[:len(pattern)-1]
-	last := pattern[len(pattern)-1]
-	isCounted := last == '}' && strings.HasSuffix(strings.TrimRight(body, "0123456789,"), "{")
-	isRepeated := (last == '+' || last == '*') && !strings.HasSuffix(body, ".") && !strings.HasSuffix(body, `\`)
-	if !isCounted && !isRepeated {
+	alternatives := alternativesOf(held.value.Text)
+	if !hasSplitAnchors(alternatives) && !slices.ContainsFunc(alternatives, alternative.lacksAnchor) {
 		return
 	}
 
-	detail := fmt.Sprintf("the pattern at %s accepts every text that contains a match", held.parent.pointer())
-	x.report("pattern-unanchored", held, detail, "begin it with ^ and end it with $")
+	fix := "begin it with ^ and end it with $"
+	if len(alternatives) > 1 {
+		fix = "write ^(a|b)$, since an anchor applies only to its own alternative"
+	}
+
+	detail := fmt.Sprintf("the pattern at %s accepts texts of which only a part matches", held.parent.pointer())
+	x.report("pattern-unanchored", held, detail, fix)
+}
+
+// isNegated reports whether a keyword is below not, where a pattern describes a forbidden part of a text.
+func isNegated(held subschema) bool {
+	for s := held.parent; s.parent != nil; s = s.parent {
+		if s.token == "not" && s.parent.token != "properties" {
+			return true
+		}
+	}
+
+	return false
 }
 
 // checkRequired reports the names in required that seem to be meant for a property, but match none.
