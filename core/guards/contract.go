@@ -21,7 +21,7 @@ func ofContractSet(v *op.View, in contract.SetInput, out contract.Contract) []fi
 		return nil
 	}
 
-	found := ofContract(v, c, in.References != nil)
+	found := slices.Concat(ofContract(v, c, in.References != nil), ofInvalidObjects(v, c))
 
 	f := fieldsUnder(v, c)
 	if in.References == nil {
@@ -48,16 +48,16 @@ func ofContract(v *op.View, c *contract.Contract, withReferences bool) []finding
 
 	found := slices.Concat(ofContractType(v, c), ofSchema(v, c), ofMisspeltProperties(v, c))
 	if withReferences {
-		found = append(found, ofReferences(v, c)...)
+		found = slices.Concat(found, ofReferences(v, c), ofEarlierReferrers(v, c))
 	}
 
 	return append(found, ofOwnership(v, c.OrgID, "the contract does not cover them")...)
 }
 
-// ofContractType is ofType for the type of a contract. Of two contracts for similar types, it suspects the later one,
-// unless its type is in use.
+// ofContractType is ofDataType for the type of a contract. Of two contracts for similar types, it suspects the later
+// one, unless its type is in use.
 func ofContractType(v *op.View, c *contract.Contract) []finding {
-	if found := ofWildcard(v, c.Type, "/type"); found != nil {
+	if found := slices.Concat(ofWildcard(v, c.Type, "/type"), ofTypeID(v, c.Type, "/type")); found != nil {
 		return found
 	}
 
@@ -101,11 +101,12 @@ func ofReferences(v *op.View, c *contract.Contract) (found []finding) {
 	for i, r := range c.References {
 		at := "/references/" + strconv.Itoa(i)
 		found = append(found, f.check([]datapath.Path{datapath.Of(r.Names...)}, at+"/path")...)
+		found = append(found, f.checkHoldsIDs(r.Names, at+"/path")...)
 		if r.Type == c.Type {
 			continue
 		}
 
-		for _, x := range ofType(v, r.Type, c.OrgID, at+"/type") {
+		for _, x := range ofDataType(v, r.Type, c.OrgID, at+"/type") {
 			// The field warning begins with the same text, so the command line prints only the finding.
 			x.Detail = fmt.Sprintf("a reference has the target type %s, which has no contract", r.Type)
 			if x.Code == "type-wildcard" {
@@ -117,6 +118,32 @@ func ofReferences(v *op.View, c *contract.Contract) (found []finding) {
 	}
 
 	return found
+}
+
+// checkHoldsIDs returns a finding if the field of a reference can have neither a text nor a list of texts.
+func (f *fields) checkHoldsIDs(names []string, pointer string) []finding {
+	nodes := f.follow(names)
+	if len(nodes) <= len(names) || f.budget.isSpent() {
+		return nil
+	}
+
+	n := nodes[len(names)]
+	items := n.itemKinds &^ arrayKind
+	kinds := n.kinds&^arrayKind | items
+	if kinds == 0 || kinds&stringKind != 0 || (n.kinds&arrayKind != 0 && items == 0) {
+		return nil
+	}
+
+	fix := "give the field the type string, or name another field"
+	if kinds&objectKind != 0 {
+		fix = "name the field within it that has the ID"
+	}
+
+	return []finding{{
+		Code: "path-not-id", Pointer: pointer,
+		Detail: fmt.Sprintf("a reference needs an ID or a list of IDs, but %s holds other values", spellNames(names)),
+		Fix:    fix,
+	}}
 }
 
 // ofStrandedPath returns a finding if a new schema does not declare the path of a stored guard.

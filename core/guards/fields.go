@@ -1,14 +1,17 @@
 package guards
 
 import (
+	"crypto/sha256"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/datapath"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/registry/contract"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -18,6 +21,10 @@ const (
 	// A path is compared with at most comparedPaths others, which have at most comparedDepth names.
 	comparedPaths = 1000
 	comparedDepth = 6
+	// tenantSchemaBytes limits the schemas of organizations that are read for a guard of the cluster, with repetitions.
+	tenantSchemaBytes = 16 << 20
+	// sampledTypes limits the types without a contract that get a sample of their own, for a guard that covers all types.
+	sampledTypes = 32
 )
 
 // fields are the fields of the objects of a type, as far as the caller can know them.
@@ -28,15 +35,17 @@ type fields struct {
 	// declared is set if the fields come from the type's contracts. Otherwise they are only examples, and a path
 	// that is not among them is suspicious only if a similar one is.
 	declared bool
-	budget   searchBudget
+	// contractTypes are the types whose contracts are among the examples.
+	contractTypes []string
+	budget        searchBudget
 	// size is the memory of the parsed schemas and objects.
 	size int
 	// paths caches the result of knownPaths.
 	paths [][]string
 }
 
-// fieldsOf returns the fields of the objects of a type in an organization, which is empty for the cluster. An empty typ
-// stands for all types.
+// fieldsOf returns the fields of the objects of a type in an organization, which is empty for the cluster and
+// op.Personal for the objects outside of all organizations. An empty typ stands for all types.
 func fieldsOf(v *op.View, typ string, org urn.ID) *fields {
 	if typ == "" {
 		return fieldsOfAllTypes(v, org)
@@ -46,7 +55,11 @@ func fieldsOf(v *op.View, typ string, org urn.ID) *fields {
 		return f
 	}
 
-	return sampledFields(v, typ)
+	// The contract of an organization does not describe the other objects of its type, so it is only an example.
+	f := sampledFields(v, typ)
+	f.addExamples(v, contractsOfTenants(v, typ, org))
+
+	return f
 }
 
 // declaredFields returns the fields in some contracts. If these declare none, the result has no findings.
@@ -65,13 +78,13 @@ func declaredFields(v *op.View, typ string, contracts []*contract.Contract) *fie
 
 // sampledFields returns the fields in a sample of the objects of a type.
 func sampledFields(v *op.View, typ string) *fields {
-	sample, size := sampleOf(v, typ)
+	sample, size := sampleOf(v, typ, sampledBytes)
 
 	return &fields{typ: typ, root: &fieldNode{values: sample}, size: size}
 }
 
 func fieldsOfAllTypes(v *op.View, org urn.ID) *fields {
-	f := sampledFields(v, "")
+	var contracts []*contract.Contract
 
 	size := 0
 	for _, typ := range typesWithContracts(v, org) {
@@ -81,12 +94,97 @@ func fieldsOfAllTypes(v *op.View, org urn.ID) *fields {
 				return &fields{root: &fieldNode{}} // any of the other contracts could have the path
 			}
 
-			f.root.schemas = append(f.root.schemas, schemaOf(v, c))
-			f.size += canon.ParsedSize(c.Schema)
+			contracts = append(contracts, c)
 		}
 	}
 
+	contracts = append(contracts, contractsOfTenants(v, "", org)...)
+
+	f := sampledFields(v, "")
+	if len(contracts) > 0 {
+		f.addSamplesOfOtherTypes(v, contracts)
+	}
+
+	f.addExamples(v, contracts)
+
 	return f
+}
+
+// contractsOfTenants returns the tenantContracts of a type, or of all if typ is empty, with each schema of a type once.
+// It returns none if they are too large.
+func contractsOfTenants(v *op.View, typ string, org urn.ID) (all []*contract.Contract) {
+	type schemaOfType struct {
+		typ    string
+		digest [sha256.Size]byte
+	}
+
+	var read, kept int
+	seen := map[schemaOfType]bool{}
+	for _, name := range tenantContracts(v, org) {
+		if typ != "" && name.Type != typ {
+			continue
+		}
+
+		c, ok := contract.FindActive(v, name.Type, name.OrgID)
+		if !ok {
+			continue
+		}
+
+		read += len(c.Schema)
+		if id := (schemaOfType{c.Type, c.Digest}); !seen[id] {
+			seen[id] = true
+			kept += len(c.Schema)
+			all = append(all, c)
+		}
+
+		if read > tenantSchemaBytes || kept > comparedSchemaBytes {
+			return nil
+		}
+	}
+
+	return all
+}
+
+// addSamplesOfOtherTypes adds a small sample of each type in use that has none of some contracts. The newest objects
+// can all have one type, and the field of another must not pass for a mistake.
+func (f *fields) addSamplesOfOtherTypes(v *op.View, contracts []*contract.Contract) {
+	others := ownedTypes(v)
+	if mayListTypes(v) {
+		others = append(others, objects.TypeNames(v, comparedTypes)...)
+	}
+
+	for _, order := range []string{oldestFirst, newestFirst} {
+		for h := range visibleObjects(v, "", order, typedObjects) {
+			others = append(others, h.Type)
+		}
+	}
+
+	others = slices.DeleteFunc(slicesx.SortUnique(others), func(typ string) bool {
+		return slices.ContainsFunc(contracts, func(c *contract.Contract) bool { return c.Type == typ })
+	})
+
+	for _, typ := range others[:min(len(others), sampledTypes)] {
+		sample, size := sampleOf(v, typ, sampledBytes/sampledTypes)
+		f.root.values = append(f.root.values, sample...)
+		f.size += size
+	}
+}
+
+// addExamples adds the fields of some contracts. It expands the root, so it comes after all samples.
+func (f *fields) addExamples(v *op.View, contracts []*contract.Contract) {
+	for _, c := range contracts {
+		f.root.schemas = append(f.root.schemas, schemaOf(v, c))
+		f.contractTypes = append(f.contractTypes, c.Type)
+		f.size += canon.ParsedSize(c.Schema)
+	}
+
+	for _, c := range contracts {
+		for _, r := range c.References {
+			if nodes := f.follow(r.Names); len(nodes) > len(r.Names) {
+				nodes[len(r.Names)].isReference = true
+			}
+		}
+	}
 }
 
 // check returns a finding unless one of the readings of a path can lead to a field.
@@ -113,6 +211,10 @@ func (f *fields) check(readings []datapath.Path, pointer string) []finding {
 		meant, ok = f.resembling(path.Names())
 	}
 
+	if !ok && !f.declared {
+		meant, ok = f.nearlyDeclared(readings)
+	}
+
 	switch {
 	case f.budget.isSpent():
 		return nil
@@ -129,9 +231,13 @@ func (f *fields) undeclared(path datapath.Path, pointer, fix string) []finding {
 	spelt := spellNames(path.Names())
 
 	detail := fmt.Sprintf("the contract of the type %q does not declare %s", f.typ, spelt)
-	if f.typ == "" {
+	switch {
+	case f.typ == "":
 		detail = "no contract and none of the newest objects that you can read has " + spelt
-	} else if !f.declared {
+	case len(f.contractTypes) > 0:
+		const format = "no contract of the type %q and none of its newest objects that you can read has %s"
+		detail = fmt.Sprintf(format, f.typ, spelt)
+	case !f.declared:
 		detail = fmt.Sprintf("none of the newest objects of the type %q that you can read has %s", f.typ, spelt)
 	}
 
@@ -214,6 +320,79 @@ func (f *fields) resembling(names []string) (meant []string, ok bool) {
 	}
 
 	return nil, false
+}
+
+// nearlyDeclared returns the field of a contract that an unknown path seems to be meant for, although their names are
+// not similar: patient.ssn, data.ssn_number and data.ssn.value for data.ssn. Any other unknown path may belong to a
+// type without a contract.
+func (f *fields) nearlyDeclared(readings []datapath.Path) (meant []string, ok bool) {
+	var names []string
+	var last *fieldNode
+	var depth int
+	for _, path := range readings {
+		names = path.Names()
+		nodes := f.follow(names)
+		depth = len(nodes) - 1
+		last = nodes[depth]
+		if depth > 0 && last.isFreeForm() && !last.isReference {
+			return nil, false
+		}
+	}
+
+	// With data in front, the first name is more likely an embedded object than a type.
+	isScalar := depth > 0 && last.isDeclaredScalar(&f.budget)
+	isAfterType := len(readings) == 1 && len(names) > 1 && (depth == 0 || (depth == 1 && isScalar))
+	if isAfterType && f.isContractType(names[0]) && f.declares(names[1:]) {
+		return names[1:], true
+	}
+
+	if isScalar {
+		return names[:depth], true
+	}
+
+	if depth < len(names)-1 || !f.budget.spend(len(last.names)) {
+		return nil, false
+	}
+
+	for _, name := range last.names {
+		if differsByGenericWord(name, names[depth]) && last.members[name].isDeclared() {
+			return append(slices.Clone(names[:depth]), name), true
+		}
+	}
+
+	return nil, false
+}
+
+func (f *fields) isContractType(name string) bool {
+	return slices.ContainsFunc(f.contractTypes, func(typ string) bool {
+		return strings.EqualFold(name, typ) || strings.EqualFold(name, typ+"s")
+	})
+}
+
+// declares reports whether a contract names the field at a path.
+func (f *fields) declares(names []string) bool {
+	nodes := f.follow(names)
+
+	return len(nodes) > len(names) && nodes[len(names)].isDeclared()
+}
+
+// genericWords can follow the name of a field without making it another one.
+var genericWords = []string{"address", "no", "nr", "num", "number", "value"}
+
+// differsByGenericWord reports whether one name is the other with one of genericWords, as in ssn_number or ssnNumber.
+func differsByGenericWord(a, b string) bool {
+	if len(a) > len(b) {
+		a, b = b, a
+	}
+
+	if a == "" || len(a) == len(b) || !strings.EqualFold(a, b[:len(a)]) {
+		return false
+	}
+
+	rest := b[len(a):]
+	word := strings.ToLower(strings.TrimLeft(rest, "_- "))
+
+	return word != rest && slices.Contains(genericWords, word)
 }
 
 // knownPaths returns the paths of some fields, the shortest first.

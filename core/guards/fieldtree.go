@@ -81,6 +81,8 @@ type fieldNode struct {
 	values  []canon.Value
 	// required is set if a schema of the enclosing object names the field in required.
 	required bool
+	// isReference is set by fields.addExamples if a contract declares that the field has IDs.
+	isReference bool
 
 	expanded bool
 	// names are the keys of members, in the order in which they were found.
@@ -137,6 +139,21 @@ func (n *fieldNode) isFreeForm() bool {
 	}
 
 	return len(n.names) == 0 && !n.closed && (kinds == 0 || kinds&^scalarKinds != 0)
+}
+
+// isDeclared reports whether a schema names the field.
+func (n *fieldNode) isDeclared() bool { return len(n.schemas) > 0 || n.required }
+
+// isDeclaredScalar reports whether the contracts give an expanded node no members, and neither does the sample.
+func (n *fieldNode) isDeclaredScalar(budget *searchBudget) bool {
+	if len(n.names) > 0 || (n.kinds|n.itemKinds)&objectKind != 0 {
+		return false
+	}
+
+	// The schemas can belong to different types, so each one counts by itself.
+	isFreeForm := func(s subschema) bool { return (&fieldNode{schemas: []subschema{s}}).expand(budget).isFreeForm() }
+
+	return n.isReference || (len(n.schemas) > 0 && !slices.ContainsFunc(n.schemas, isFreeForm))
 }
 
 // fieldExpansion is one run of fieldNode.expand. Its methods add the types that they find to a set of the node.

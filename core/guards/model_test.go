@@ -11,3 +11,10 @@ func TestContractsAndConstraints(t *testing.T) {
 	t.Parallel()
 	story.Run(t, "testdata/model.txt", func(t *testing.T, solo *testkit.Solo) *story.Store { return story.New(t, solo) })
 }
+
+func TestLikelyMistakes(t *testing.T) {
+	t.Parallel()
+	story.Run(t, "testdata/mistakes.txt", func(t *testing.T, solo *testkit.Solo) *story.Store {
+		return story.New(t, solo)
+	})
+}

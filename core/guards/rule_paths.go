@@ -77,6 +77,10 @@ func (e *ruleExaminer) ofPaths(r *examinedRule) (all []finding) {
 	entersList := make([]bool, len(paths))
 
 	org := e.orgOf(r)
+	if org == "" && !r.spansOrgs() {
+		org = op.Personal
+	}
+
 	for _, typ := range e.typesOf(r) {
 		f, ok := e.fieldsOf(typeIn{typ, org})
 		if !ok {
@@ -113,6 +117,13 @@ func (e *ruleExaminer) ofPaths(r *examinedRule) (all []finding) {
 	}
 
 	return all
+}
+
+// spansOrgs reports whether a rule is bound to a type or a principal, and so can cover objects of any organization.
+func (r *examinedRule) spansOrgs() bool {
+	return r.ScopeID == nil && slices.ContainsFunc(r.targets, func(t rules.Target) bool {
+		return t.TargetType == rules.TargetObjectType || t.TargetType == rules.TargetPrincipal
+	})
 }
 
 // ofRulePath returns a finding unless an object or one of its files can have a field at a path.

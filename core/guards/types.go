@@ -20,17 +20,74 @@ const (
 	typedObjects = 100
 )
 
-// ofType returns the findings of the object type that a guard of an organization names. org is empty for the cluster.
+// The built-in types besides objects.FileType. Only connectors carry listings.
+const (
+	secretType  = "secret"
+	listingType = "weir.listing"
+)
+
+// ofType returns the findings of the type that a rule or a read policy of an organization names, which can be a
+// built-in one. org is empty for the cluster.
 func ofType(v *op.View, typ string, org urn.ID, pointer string) []finding {
+	if typ == objects.FileType || typ == secretType || typ == listingType {
+		return nil
+	}
+
+	if found := ofDataType(v, typ, org, pointer); found != nil {
+		return found
+	}
+
+	meant, resembles := closestBuiltIn(typ)
+	if !resembles && contract.CheckType(typ) == nil {
+		return nil
+	}
+
+	if isTypeUsed(v, typ) || len(readableContracts(v, typ, org)) > 0 || slices.Contains(typesOfTenants(v, org), typ) {
+		return nil
+	}
+
+	if resembles {
+		return misspeltType(pointer, meant, "you can see no objects of the type %q, but %q is a built-in type", typ)
+	}
+
+	return []finding{{
+		Code: "type-unknown", Pointer: pointer,
+		Detail: fmt.Sprintf("the type %q is reserved, but is not a built-in type", typ),
+		Fix:    fmt.Sprintf("write %q, %q or a type of your application", objects.FileType, secretType),
+	}}
+}
+
+// closestBuiltIn returns the built-in type that a name seems to stand for. A typing error in file is not enough, since
+// film and fill are words of their own.
+func closestBuiltIn(typ string) (string, bool) {
+	if strings.EqualFold(typ, "file") || strings.EqualFold(typ, "files") {
+		return objects.FileType, true
+	}
+
+	if _, ok := similar.Closest(typ, []string{secretType, "weir." + secretType}); ok || typ == "weir."+secretType {
+		return secretType, true
+	}
+
+	// The prefix would allow a second typing error, as in wire_file.
+	if strings.HasPrefix(strings.ToLower(typ), "weir") || strings.HasSuffix(typ, ".file") {
+		return similar.Closest(typ, []string{objects.FileType})
+	}
+
+	return "", false
+}
+
+// ofDataType is ofType for a guard that applies only to the types of applications.
+func ofDataType(v *op.View, typ string, org urn.ID, pointer string) []finding {
 	if typ == "" || contract.CheckType(typ) != nil {
 		return nil
 	}
 
-	if found := ofWildcard(v, typ, pointer); found != nil {
+	if found := slices.Concat(ofWildcard(v, typ, pointer), ofTypeID(v, typ, pointer)); found != nil {
 		return found
 	}
 
-	if len(readableContracts(v, typ, org)) > 0 {
+	ofTenants := typesOfTenants(v, org)
+	if len(readableContracts(v, typ, org)) > 0 || slices.Contains(ofTenants, typ) {
 		return nil
 	}
 
@@ -38,7 +95,35 @@ func ofType(v *op.View, typ string, org urn.ID, pointer string) []finding {
 		return misspeltType(pointer, meant, "the type %q has no contract, but %q has one", typ)
 	}
 
+	// Tenants choose their names independently, so a type in use is not a misspelling of another tenant's.
+	if meant, ok := closestName(typ, ofTenants); ok && !isTypeUsed(v, typ) {
+		return misspeltType(pointer, meant, "the type %q has no contract, but %q has one in an organization", typ)
+	}
+
 	return ofUnusedType(v, typ, pointer)
+}
+
+// ofTypeID returns a finding for an ID in the place of a type. It does not look for the record with that ID.
+func ofTypeID(v *op.View, typ, pointer string) []finding {
+	prefix, f := urn.TypeOf(urn.ID(typ))
+	if f != nil || isTypeUsed(v, typ) {
+		return nil
+	}
+
+	fix := "write the name of a type"
+	switch prefix {
+	case urn.PrefixObject:
+		fix += ", or bind a rule to the object with the target_type object"
+	case urn.PrefixScope, urn.PrefixOrg:
+		fix += ", or name the scope with the target_type scope of a rule, or the scope_id of a read policy"
+	case urn.PrefixUser, urn.PrefixService:
+		fix += ", or bind a rule to the principal with the target_type principal"
+	}
+
+	return []finding{{
+		Code: "type-unknown", Pointer: pointer,
+		Detail: typ + " is an ID and not a type, so this applies to no object that you can see", Fix: fix,
+	}}
 }
 
 // ofWildcard returns a finding for a type that is written as a pattern or a list.
@@ -85,6 +170,11 @@ func typesWithContracts(v *op.View, org urn.ID) (all []string) {
 	}
 
 	return slicesx.SortUnique(all)
+}
+
+// typesOfTenants returns the types of tenantContracts.
+func typesOfTenants(v *op.View, org urn.ID) []string {
+	return slicesx.SortUnique(slicesx.Map(tenantContracts(v, org), func(k contract.Name) string { return k.Type }))
 }
 
 func mayListTypes(v *op.View) bool {

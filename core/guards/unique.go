@@ -11,7 +11,7 @@ import (
 
 // OfUnique returns the findings of a unique constraint that the caller may read.
 func OfUnique(v *op.View, c *unique.Constraint) []op.GuardFinding {
-	found := ofType(v, c.Type, c.OrgID, "/type")
+	found := ofDataType(v, c.Type, c.OrgID, "/type")
 
 	f := fieldsOf(v, c.Type, c.OrgID)
 	for i, names := range c.Members {

@@ -20,6 +20,9 @@ const (
 	sampledBytes   = 512 << 10
 )
 
+// comparedContracts limits the contracts of organizations with which a guard of the cluster is compared.
+const comparedContracts = 10_000
+
 // mayReadModel reports whether the caller may read the contracts and the unique constraints of an organization, or of
 // the cluster if org is empty. noun names the operations that return them.
 func mayReadModel(v *op.View, noun string, org urn.ID) bool {
@@ -60,9 +63,38 @@ func readableContracts(v *op.View, typ string, org urn.ID) (all []*contract.Cont
 	return all
 }
 
-// newestObjects returns the active objects among the first that object.list returns to the caller in reverse order. An
-// empty typ selects all types.
+// tenantContracts returns the names of the active contracts of all organizations, if org is empty and the caller may
+// read them all. It returns none if there are too many, since any of the others could have a type or a path.
+func tenantContracts(v *op.View, org urn.ID) []contract.Name {
+	if org != "" || v.Caller.OrgID != "" || !v.Caller.HoldsAny(op.Administer, op.ReadAudit) {
+		return nil
+	}
+
+	if !mayReadModel(v, contract.Entity, "") {
+		return nil
+	}
+
+	all := contract.ActiveInOrgs(v, comparedContracts+1)
+	if len(all) > comparedContracts {
+		return nil
+	}
+
+	return all
+}
+
+// The orders of visibleObjects.
+const (
+	oldestFirst = "created_at"
+	newestFirst = "-created_at"
+)
+
 func newestObjects(v *op.View, typ string, limit int) iter.Seq[*objects.Header] {
+	return visibleObjects(v, typ, newestFirst, limit)
+}
+
+// visibleObjects returns the active objects among the first that object.list returns to the caller in an order. An
+// empty typ selects all types.
+func visibleObjects(v *op.View, typ, order string, limit int) iter.Seq[*objects.Header] {
 	return func(yield func(*objects.Header) bool) {
 		in := objects.ListInput{Type: typ}
 		if v.Caller.ID == "" || v.Caller.ID == op.System || !op.Authorize(objects.List.Operation, *v, in).Allowed {
@@ -70,7 +102,7 @@ func newestObjects(v *op.View, typ string, limit int) iter.Seq[*objects.Header] 
 		}
 
 		// A stranger's offer must not cause or prevent a finding.
-		query := objects.Ordered(in.VisibleTo(v.WithoutOffers()), "-created_at")
+		query := objects.Ordered(in.VisibleTo(v.WithoutOffers()), order)
 		walk := v.Authorizer.Visible(v.Now, query)
 		defer walk.Close()
 
@@ -83,27 +115,36 @@ func newestObjects(v *op.View, typ string, limit int) iter.Seq[*objects.Header] 
 	}
 }
 
-// sampleOf returns the data of some objects of a type, as the caller reads them. No read is recorded, so it leaves out
-// the objects and the callers whose reads must be. size is the memory of the sample.
-func sampleOf(v *op.View, typ string) (sample []canon.Value, size int) {
-	if v.Branch() != "" || v.Caller.Agent != nil || v.Caller.Impersonation != nil {
-		return nil, 0
+// readData returns the data of some objects as the caller reads them, up to a size. No read is recorded, so it leaves
+// out the objects and the callers whose reads must be.
+func readData(v *op.View, headers iter.Seq[*objects.Header], room int) iter.Seq2[*objects.Header, op.JSON] {
+	return func(yield func(*objects.Header, op.JSON) bool) {
+		if v.Branch() != "" || v.Caller.Agent != nil || v.Caller.Impersonation != nil {
+			return
+		}
+
+		for h := range headers {
+			if reads.Mode(v.Now, &v.Caller, &op.Record{TargetType: h.Type}, &op.Decision{}) == reads.Strict {
+				continue
+			}
+
+			x, ok := h.FindVersion(v, h.Version)
+			if !ok || x.Body.Cold != nil || int(x.Size) > room {
+				continue
+			}
+
+			// Without Verbatim, the rehearsal of a strict call would get a reference in place of sealed content.
+			room -= int(x.Size)
+			if !yield(h, x.Output(v, objects.Recipient{Verbatim: true}).Data) {
+				return
+			}
+		}
 	}
+}
 
-	room := sampledBytes
-	for h := range newestObjects(v, typ, sampledObjects) {
-		if reads.Mode(v.Now, &v.Caller, &op.Record{TargetType: h.Type}, &op.Decision{}) == reads.Strict {
-			continue
-		}
-
-		x, ok := h.FindVersion(v, h.Version)
-		if !ok || x.Body.Cold != nil || int(x.Size) > room {
-			continue
-		}
-
-		// Without Verbatim, the rehearsal of a strict call would get a reference in place of sealed content.
-		room -= int(x.Size)
-		text := x.Output(v, objects.Recipient{Verbatim: true}).Data
+// sampleOf returns the data of the newest objects of a type, as readData does. size is the memory of the sample.
+func sampleOf(v *op.View, typ string, room int) (sample []canon.Value, size int) {
+	for _, text := range readData(v, newestObjects(v, typ, sampledObjects), room) {
 		size += canon.ParsedSize(text)
 		op.TurnOf(v).Use(size)
 
