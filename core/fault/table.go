@@ -88,7 +88,10 @@ var table = []Info{
 	{IsolationViolation, 409, 0, ExitConflict, "Isolation violation", false, "Check the lifecycle of the object first."},
 	{PrincipalInactive, 409, 0, ExitConflict, "Principal inactive", false, "Rights can be granted only to active principals; have the principal resumed first."},
 	{RegistryFrozen, 409, 0, ExitConflict, "Registry frozen", false, "Unfreeze the registry first."},
-	{ScopeFrozen, 409, 0, ExitConflict, "Scope frozen", false, "Unfreeze the scope or its organization first. An archived scope can't be changed."},
+	{
+		ScopeFrozen, 409, 0, ExitConflict, "Scope frozen", false,
+		"Unfreeze the scope or its organization first. An archived scope can't be changed.",
+	},
 	{LegalHold, 409, 0, ExitConflict, "Legal hold", false, "Release the legal hold first, or wait until the retain_until time of a retained file has passed."},
 	{LeaseLost, 409, 0, ExitConflict, "Lease lost", false, "Stop this work; another worker holds the lease now."},
 	{RollbackConflict, 409, 0, ExitConflict, "Rollback conflict", false, "Roll back the later change first, or set overwrite."},
@@ -156,7 +159,10 @@ var table = []Info{
 
 	{PreconditionRequired, 428, 0, ExitUsage, "Precondition required", false, "Send If-Match with the version that you read."},
 	{RateLimited, 429, 0, ExitUnavailable, "Rate limited", true, "Wait for the time in Retry-After."},
-	{QuotaExceeded, 429, 0, ExitUnavailable, "Quota exceeded", true, "Use less, or ask for a higher quota. A quota with a window resets at its end."},
+	{
+		QuotaExceeded, 429, 0, ExitUnavailable, "Quota exceeded", true,
+		"Use less, or ask for a higher quota. A quota with a window resets at its end.",
+	},
 	{AccountLocked, 429, 0, ExitUnavailable, "Account locked", false, "Try again after the time in Retry-After; each wrong attempt makes the lock longer."},
 	{HeaderTooLarge, 431, 0, ExitUsage, "Header too large", false, "Send fewer or shorter headers."},
 

@@ -513,7 +513,7 @@ const (
 	// objects, and scope_id never selects the organization of a new object.
 	PersonalObjects Gate = 13
 	// PublicRefusals gives the reason when a command is refused on an object that the caller can read publicly. At
-	// earlier levels, the detail is that of a missing object.
+	// earlier levels, the detail reports a missing object.
 	PublicRefusals Gate = 13
 	// RuleTargets keeps a rate limit rule from counting the command that creates and binds it. At earlier levels, a
 	// rule has no target until a later command binds it.

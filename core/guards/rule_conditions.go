@@ -137,7 +137,7 @@ func (r *examinedRule) ofCallerWords() (all []finding) {
 		if r.ControlsAccess() && new(tenancy.Role).UnmarshalText([]byte(action)) == nil {
 			all = append(all, finding{
 				Code: "not-enforced", Pointer: r.pointer("action", i),
-				Detail: fmt.Sprintf("%s is a role, and as an action it changes only the answer of tuple.check", action),
+				Detail: action + " is a role, and as an action it changes only the answer of tuple.check",
 				Fix:    "write it in the condition role, or deny an action such as update",
 			})
 		}

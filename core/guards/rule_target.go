@@ -116,7 +116,7 @@ func (e *ruleExaminer) ofActions(r *examinedRule, p rules.Placement) (all []find
 	if len(named) == 0 && !slices.ContainsFunc(rules.Actions(), isDenied) {
 		all = append(all, finding{
 			Code: "not-enforced", Pointer: "/conditions",
-			Detail: fmt.Sprintf("with these conditions, the rule denies nothing at a target of the type %s", p.TargetType),
+			Detail: "with these conditions, the rule denies nothing at a target of the type " + p.TargetType,
 			Fix:    seeActions,
 		})
 	}
