@@ -4,6 +4,7 @@ package browser_test
 
 import (
 	"net/http"
+	"strings"
 	"testing"
 )
 
@@ -109,5 +110,35 @@ func TestStageIsGivenAgainAfterAnUpload(t *testing.T) {
 	p.waitDone()
 	if item := u.items(t, stage)[0]; item["files_changed"] != false {
 		t.Errorf("after the move, the stage is %v", item)
+	}
+}
+
+func TestFindingsOfARuleAreShownUntilItIsBound(t *testing.T) {
+	t.Parallel()
+
+	w := sharedWorld(t)
+	u := w.newUser(t, "Ida Kern")
+	scope := u.create(t, "/v1/scopes", object{"name": "Archive"})
+	rule := u.create(t, "/v1/rules", object{
+		"name": "Keep all", "rule_type": "access", "effect": "deny", "scope_id": scope,
+		"conditions": object{"action": "delete"},
+	})
+
+	p := newPage(t, w.store)
+	p.signIn(u, "/rules")
+	p.waitText("tbody", "rule-unbound")
+
+	p.click("New rule")
+	p.waitText("dialog form", "Targets")
+
+	p.visit("/rules/" + rule)
+	p.waitText("main", "not bound to a target")
+
+	u.create(t, "/v1/rules/"+rule+"/bindings", object{"target_type": "scope", "target_id": scope})
+	p.visit("/rules")
+	p.waitText("tbody", "Keep all")
+
+	if shown := p.text("tbody"); strings.Contains(shown, "rule-unbound") {
+		t.Errorf("after the binding, the list has %q", shown)
 	}
 }

@@ -41,9 +41,9 @@ export const findingNotes = (record) => findingsOf(record).map((f) =>
   note(status(f.code, "warning"), " ", h("bdi", {}, sentence(f.detail), " ", sentence(f.fix))));
 
 /**
- * Returns a column with the findings of some guards, or none if they have no findings.
- * @param {Row[]} items
+ * Returns a column for the findings in the result of a query, if it has them.
+ * @param {{fields: {name: string}[]}} operation
  * @returns {Column<Row>[]}
  */
-export const findingColumns = (items) =>
-  (items.some((item) => findingsOf(item).length > 0) ? [{ title: "Findings", cell: findingNotes, wrap: true }] : []);
+export const findingColumns = (operation) =>
+  (askForFindings(operation).findings ? [{ title: "Findings", cell: findingNotes, wrap: true }] : []);

@@ -132,7 +132,7 @@ export async function listing(screen, name, { fixed = {}, columns = traitsOf(nam
       if (items.length > 0 && hasMenu(items[0]) && !param("at")) await rights.load(items.flatMap(rowMenu.ids), signal);
       return { items, has_more: !!page.has_more, next_cursor: page.next_cursor ?? null };
     },
-    columns: (items) => [...columnsFor(items, columns, !!link(items[0])), ...findingColumns(items), ...lastColumns(items[0])],
+    columns: (items) => [...columnsFor(items, columns, !!link(items[0])), ...findingColumns(o), ...lastColumns(items[0])],
     empty: () => {
       const f = missing();
       if (f) return `Select the ${labelOf(f, o.noun).toLowerCase()} above.`;
