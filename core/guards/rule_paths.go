@@ -97,6 +97,8 @@ func (e *ruleExaminer) ofPaths(r *examinedRule) (all []finding) {
 			known[i] = known[i] || slices.ContainsFunc(datapath.Readings(p.text), f.has)
 			entersList[i] = entersList[i] || slices.ContainsFunc(datapath.Readings(p.text), f.entersList)
 		}
+
+		all = append(all, f.ofOtherCases(paths)...)
 	}
 
 	for i, p := range paths {
@@ -178,6 +180,51 @@ func (e *ruleExaminer) fieldsOf(t typeIn) (*fields, bool) {
 
 // has reports whether a path leads to a known field.
 func (f *fields) has(path datapath.Path) bool { return len(f.follow(path.Names())) > len(path) }
+
+// ofOtherCases returns a finding for each path whose field also occurs in another case, which no path covers. Imports
+// of several files cause that.
+func (f *fields) ofOtherCases(paths []rulePath) (all []finding) {
+	if f.declared || f.typ == "" {
+		return nil
+	}
+
+	var covered [][]string
+	for _, p := range paths {
+		covered = append(covered, slicesx.Map(datapath.Readings(p.text), datapath.Path.Names)...)
+	}
+
+	for _, p := range paths {
+		for _, path := range datapath.Readings(p.text) {
+			other, ok := f.otherCase(path.Names())
+			if ok && !slices.ContainsFunc(covered, func(names []string) bool { return slices.Equal(names, other) }) {
+				all = append(all, finding{
+					Code: "path-other-case", Pointer: p.pointer,
+					Detail: fmt.Sprintf("some objects of the type %q have %s, which the rule omits", f.typ, spellNames(other)),
+					Fix:    "add that path too",
+				})
+			}
+		}
+	}
+
+	return all
+}
+
+// otherCase returns a field of the sample that differs from a known one only in the case of its last name.
+func (f *fields) otherCase(names []string) (other []string, ok bool) {
+	nodes := f.follow(names)
+	last := len(names) - 1
+	if len(nodes) <= len(names) || !f.budget.spend(len(nodes[last].names)) {
+		return nil, false
+	}
+
+	for _, name := range nodes[last].names {
+		if name != names[last] && strings.EqualFold(name, names[last]) && len(nodes[last].members[name].values) > 0 {
+			return append(slices.Clone(names[:last]), name), true
+		}
+	}
+
+	return nil, false
+}
 
 // entersList reports whether a path steps into a known list that it does not mark with [*].
 func (f *fields) entersList(path datapath.Path) bool {
