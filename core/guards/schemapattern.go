@@ -1,9 +1,9 @@
 package guards
 
 import (
-	"regexp"
 	"slices"
 	"strings"
+	"unicode"
 )
 
 // alternative is a part of a pattern between the bars outside of all groups.
@@ -13,23 +13,9 @@ type alternative struct {
 	atStart, atEnd bool
 }
 
-var (
-	leadingFlags = regexp.MustCompile(`^\(\?[imsU]+\)`)
-	startAnchor  = regexp.MustCompile(`^(\^|\\A)`)
-	// endAnchor has the text before the anchor as its first group. An odd number of backslashes would escape it.
-	endAnchor = regexp.MustCompile(`(?s)^((?:[^\\]|\\.)*)(\$|\\z)$`)
-
-	leadingClass = regexp.MustCompile(`^(\[|\\d|\\w)`)
-	// A final .* and the braces of \p{L} show nothing about the intent.
-	finalRepetition = regexp.MustCompile(`([^.\\][+*]|\{[0-9,]+\})$`)
-	// finalLimit matches a class with a greatest count, which limits nothing without an anchor after it.
-	finalLimit = regexp.MustCompile(`((\]|\\d|\\w)\{[0-9]+\}|(\]|\\d|\\w|\.)\{[0-9]+,[0-9]+\})$`)
-	plainWords = regexp.MustCompile(`^[\pL\pN]([\pL\pN_ -]*[\pL\pN])?$`)
-)
-
 // alternativesOf splits a valid pattern. The result has at least one item.
 func alternativesOf(pattern string) (all []alternative) {
-	pattern = leadingFlags.ReplaceAllString(pattern, "")
+	pattern = withoutFlags(pattern)
 
 	var start, depth int
 	inClass := false
@@ -52,16 +38,39 @@ func alternativesOf(pattern string) (all []alternative) {
 	return append(all, newAlternative(pattern[start:]))
 }
 
-func newAlternative(text string) alternative {
-	a := alternative{body: startAnchor.ReplaceAllString(text, "")}
-	a.atStart = len(a.body) < len(text)
+// withoutFlags removes leading flags, such as (?i).
+func withoutFlags(pattern string) string {
+	inside, isGroup := strings.CutPrefix(pattern, "(?")
+	if rest, isFlags := strings.CutPrefix(strings.TrimLeft(inside, "imsU"), ")"); isGroup && isFlags {
+		return rest
+	}
 
-	if match := endAnchor.FindStringSubmatch(a.body); match != nil {
-		a.body = match[1]
-		a.atEnd = true
+	return pattern
+}
+
+func newAlternative(text string) alternative {
+	a := alternative{body: text}
+	for _, anchor := range []string{"^", `\A`} {
+		if body, ok := strings.CutPrefix(text, anchor); ok {
+			a.body = body
+			a.atStart = true
+		}
+	}
+
+	for _, anchor := range []string{"$", `\z`} {
+		if body, ok := strings.CutSuffix(a.body, anchor); ok && !endsInEscape(body) {
+			a.body = body
+			a.atEnd = true
+			break
+		}
 	}
 
 	return a
+}
+
+// endsInEscape reports whether the text ends in an odd number of backslashes.
+func endsInEscape(text string) bool {
+	return (len(text)-len(strings.TrimRight(text, `\`)))%2 == 1
 }
 
 // lacksAnchor reports whether the alternative seems to describe a whole text, but can match a part. A literal prefix or
@@ -70,11 +79,54 @@ func (a alternative) lacksAnchor() bool {
 	switch {
 	case a.atStart && a.atEnd:
 		return false
-	case a.atStart && finalLimit.MatchString(a.body):
+	case a.atStart && a.endsInLimit():
 		return true
 	}
 
-	return leadingClass.MatchString(a.body) && finalRepetition.MatchString(a.body)
+	return a.startsWithClass() && a.endsInRepetition()
+}
+
+func (a alternative) startsWithClass() bool {
+	return strings.HasPrefix(a.body, "[") || strings.HasPrefix(a.body, `\d`) || strings.HasPrefix(a.body, `\w`)
+}
+
+// endsInRepetition ignores a final .* or .+, which shows nothing about the intent.
+func (a alternative) endsInRepetition() bool {
+	if _, count := cutCount(a.body); count != "" {
+		return true
+	}
+
+	repeated := strings.TrimRight(a.body, "+*")
+
+	return repeated != a.body && !strings.HasSuffix(repeated, ".") && !endsInEscape(repeated)
+}
+
+// endsInLimit reports whether the alternative ends in a class with a greatest count, which limits nothing without an
+// anchor after it.
+func (a alternative) endsInLimit() bool {
+	repeated, count := cutCount(a.body)
+	if count == "" || strings.HasSuffix(count, ",") {
+		return false
+	}
+
+	if strings.HasSuffix(repeated, ".") {
+		return strings.Contains(count, ",")
+	}
+
+	return strings.HasSuffix(repeated, "]") || strings.HasSuffix(repeated, `\d`) || strings.HasSuffix(repeated, `\w`)
+}
+
+// cutCount splits off a final count, such as {5} or {1,8}. Without one, count is empty.
+func cutCount(body string) (repeated, count string) {
+	open, isClosed := strings.CutSuffix(body, "}")
+	beforeCount := strings.TrimRight(open, "0123456789,")
+
+	repeated, isOpened := strings.CutSuffix(beforeCount, "{")
+	if !isClosed || !isOpened {
+		return body, ""
+	}
+
+	return repeated, open[len(beforeCount):]
 }
 
 // hasSplitAnchors reports whether a pattern is a list of words with one pair of anchors, such as ^open|closed$.
@@ -85,7 +137,19 @@ func hasSplitAnchors(all []alternative) bool {
 		return false
 	}
 
-	return !slices.ContainsFunc(all, func(a alternative) bool {
-		return !plainWords.MatchString(strings.ReplaceAll(a.body, `\.`, "_"))
+	return !slices.ContainsFunc(all, func(a alternative) bool { return !a.isPlainWords() })
+}
+
+// isPlainWords reports whether the alternative is literal text that starts and ends with a letter or digit.
+func (a alternative) isPlainWords() bool {
+	const joiners = "_ -"
+
+	text := strings.ReplaceAll(a.body, `\.`, "_")
+	if text == "" || strings.Trim(text, joiners) != text {
+		return false
+	}
+
+	return !strings.ContainsFunc(text, func(r rune) bool {
+		return !unicode.IsLetter(r) && !unicode.IsNumber(r) && !strings.ContainsRune(joiners, r)
 	})
 }
