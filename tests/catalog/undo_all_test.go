@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/tests/size"
 	"github.com/weir-store/weir/tests/testkit"
 )
@@ -81,6 +82,7 @@ func TestRandomHistoriesAreTakenBack(t *testing.T) {
 			for _, name := range []string{"bob", "zoe", "host"} {
 				p.tokens[name] = p.key(name)
 			}
+
 			beginning, first := p.Engine.Published(), p.size()
 			for range 40 {
 				x := moves[r.IntN(len(moves))]
@@ -88,6 +90,7 @@ func TestRandomHistoriesAreTakenBack(t *testing.T) {
 				if _, err := p.run(x, ""); err != nil || r.IntN(4) > 0 {
 					continue
 				}
+
 				// Occasionally one of the last changes is rolled back.
 				all := p.entries(max(first, p.size()-3))
 				if len(all) == 0 {
@@ -98,12 +101,25 @@ func TestRandomHistoriesAreTakenBack(t *testing.T) {
 					p.must(step{as: who, op: "rollback.create", input: p.undoing(e, false)})
 				}
 			}
+
 			end := p.Engine.Published()
-			done := p.takeBack("alice", p.entries(first))
+			done := p.takeBackAccepted(p.entries(first))
 			p.compare("taken back", beginning)
-			p.takeBack("alice", done)
+
+			p.takeBackAccepted(done)
 			p.compare("done again", end)
 			p.Verify()
 		})
 	}
+}
+
+// takeBackAccepted is takeBack while all offers count as accepted. An owner who left comes back as an offer, and must
+// have accepted before its successor can go.
+func (p *scenarioStore) takeBackAccepted(entries []*chain.Entry) []*chain.Entry {
+	p.t.Helper()
+
+	p.must(step{as: "root", op: "cluster.configure", input: `{"trust_all_users":true}`})
+	defer p.must(step{as: "root", op: "cluster.configure", input: `{"trust_all_users":false}`})
+
+	return p.takeBack("alice", entries)
 }
