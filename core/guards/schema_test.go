@@ -67,6 +67,7 @@ func TestMistakesInSchemas(t *testing.T) {
 		{withField(`{"format":"url"}`), "format-unknown" + n + "format write uri"},
 		{withField(`{"format":"phone"}`), "format-unknown" + n + "format add a pattern"},
 		{withField(`{"pattern":"[0-9]{5}"}`), "pattern-unanchored" + n + "pattern"},
+		{withField(`{"pattern":"[A-F]\\++"}`), "pattern-unanchored" + n + "pattern"},
 
 		{`{"required":["Total"],"properties":{"total":{}}}`, `required-undeclared /schema/required/0 write "total"`},
 		{`{"required":["data.total"]}`, "required-undeclared /schema/required/0 omit data."},

@@ -96,9 +96,13 @@ func (a alternative) endsInRepetition() bool {
 		return true
 	}
 
-	repeated := strings.TrimRight(a.body, "+*")
+	if !strings.HasSuffix(a.body, "+") && !strings.HasSuffix(a.body, "*") {
+		return false
+	}
 
-	return repeated != a.body && !strings.HasSuffix(repeated, ".") && !endsInEscape(repeated)
+	repeated := a.body[:len(a.body)-1]
+
+	return !strings.HasSuffix(repeated, ".") && !endsInEscape(repeated)
 }
 
 // endsInLimit reports whether the alternative ends in a class with a greatest count, which limits nothing without an
