@@ -67,10 +67,12 @@ func (p *privateScopes) isOwnership(m *tenancy.Membership) bool {
 }
 
 // isShared reports whether another principal is a member of a scope or of one below it, or all users can share into one of them.
+// A scope with a model_key belongs to the cluster.
 func (p *privateScopes) isShared(h *tenancy.Header) bool {
 	if _, known := p.shared[h.ID]; !known {
 		state.Charge(p.v, 2*state.RecordWork)
-		p.shared[h.ID] = h.Sharers != "" || p.hasOtherMember(h) || state.Any(tenancy.Below(p.v, h.ID, "").Each, p.isShared)
+		p.shared[h.ID] = h.Sharers != "" || h.ModelKey != "" || p.hasOtherMember(h) ||
+			state.Any(tenancy.Below(p.v, h.ID, "").Each, p.isShared)
 	}
 	return p.shared[h.ID]
 }

@@ -50,6 +50,7 @@ func (e *Row) succession(v state.View, at state.Time) (s succession) {
 			case next != "":
 				s.named = append(s.named, identity.Successor{OrgID: h.ID, UsrID: next})
 				private.shared[h.ID] = true // the successor will be a member, so the scopes above are not private either
+			case h.ModelKey != "": // a cluster administrator can name its owner later
 			default:
 				unnamed = append(unnamed, h.ID)
 			}

@@ -490,6 +490,8 @@ const (
 	// BackupInspection records the inspections of the place of backups. At earlier levels, a fork appears only as the
 	// error of a backup.
 	BackupInspection Gate = 13
+	// ContractDefaults adds the fields defaults and label to contracts. At earlier levels, they are refused.
+	ContractDefaults Gate = 13
 	// FreezeStage refuses each command that changes a frozen organization, except declared ones. At earlier levels,
 	// only the handlers that check for it do.
 	FreezeStage Gate = 13
@@ -499,6 +501,8 @@ const (
 	// ImportDeletion records the deletion of an import that is erased. At earlier levels, it is withdrawn as if by the
 	// partner, but no receipt lists that.
 	ImportDeletion Gate = 13
+	// ModelKeys adds the field model_key to scopes, rules, roles and contracts. At earlier levels, it is refused.
+	ModelKeys Gate = 13
 	// OrgOutranksAuthors lets the owners of an organization end the rules of its objects, and exempts their deletions and
 	// rollbacks from them. At earlier levels, such a rule can stop the owners, and can hide a protected field.
 	OrgOutranksAuthors Gate = 13

@@ -26,6 +26,8 @@ type PublicRead struct {
 	In urn.ID
 	// Target must be readable for a Visitor to be admitted. A Target without an ID stands for the objects of its type in the scope.
 	Target Target
+	// ModelKey is the filter of a call that names its scopes by their keys. One of them then replaces In for a Visitor.
+	ModelKey string
 }
 
 // PublicObject returns the PublicRead of a call that names an object.
@@ -61,6 +63,9 @@ func PublicReadIn(input canon.Value) PublicRead {
 		if id, _ := input.Get(name); id.Text != "" {
 			return PublicObject(urn.ID(id.Text))
 		}
+	}
+	if filter, _ := input.Get("model_key"); filter.Text != "" {
+		return PublicRead{In: AnyScope, ModelKey: filter.Text}
 	}
 	scope, _ := input.Get("scope_id")
 	return PublicRead{In: urn.ID(scope.Text), Target: NewObject("")}

@@ -23,13 +23,14 @@ type CreateInput struct {
 	Effects     *bool    `json:"effects,omitempty" op:"schema=2,since=12" doc:"false limits the rule to the calls whose own action it names, so that a rule against update or delete allows rollbacks; true if absent"`
 	Reach       string   `json:"reach,omitempty" op:"enum=scope|organization,schema=3,since=13" doc:"organization makes a rule that is bound to an organization cover all of its objects and scopes, by every way of access, owners included; scope, the default, covers only access through the organization itself"`
 	Targets     []Target `json:"targets,omitempty" op:"max=100,schema=3,since=13" doc:"the targets to bind the rule to, as with rule.bind; if one fails, no rule is created"`
+	ModelKey    string   `json:"model_key,omitempty" op:"max=400,schema=4,since=13" doc:"a unique key in the model of an application, such as crm/contact/hide-mobile; only for rules of the cluster"`
 	op.Strictness
 }
 
 // Create creates a rule. It has no effect until it is bound to a target.
 var Create = op.NewCommand(Ops, op.Spec[CreateInput, Rule]{
 	Name:    "create",
-	Schema:  3,
+	Schema:  4,
 	Summary: "Create a rule, and bind it to its targets.",
 	Doc: "A rule has no effect until it is bound to a target. " +
 		"Without scope_id or object_id, the rule belongs to the cluster and requires the permission cluster.admin.",
@@ -38,7 +39,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Rule]{
 	Access: op.Anyone("rule_change"),
 	Faults: []fault.Code{
 		fault.NotFound, fault.PermissionDenied, fault.ValidationFailed, fault.PayloadTooLarge, fault.FeatureLevel,
-		fault.LimitExceeded,
+		fault.LimitExceeded, fault.AlreadyExists,
 	},
 	Example: CreateInput{Name: "No services", Type: "access", Effect: Deny, Conditions: op.JSON(`{"action":["delete","update"],"principal_kind":"service"}`)},
 	Result:  example,
@@ -91,6 +92,10 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Rule]{
 	}
 
 	if err := r.checkHome(tx); err != nil {
+		return Rule{}, err
+	}
+
+	if err := r.setModelKey(tx, in.ModelKey); err != nil {
 		return Rule{}, err
 	}
 

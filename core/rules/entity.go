@@ -24,6 +24,7 @@ type ruleContent struct {
 	Limits     bool    `json:"limits,omitempty"`
 	CallsOnly  bool    `json:"calls_only,omitempty"`
 	WholeOrg   bool    `json:"whole_org,omitempty"`
+	ModelKey   string  `json:"model_key,omitempty"`
 }
 
 func knownRule(_ state.View, r *row) op.EntityState {
@@ -31,7 +32,7 @@ func knownRule(_ state.View, r *row) op.EntityState {
 		ScopeID: r.ScopeID, Version: r.Changes, Ended: r.Lifecycle == Archived, State: r.shown(),
 		Content: ruleContent{
 			r.Body.Effect, r.Body.Priority, r.Body.conditions(), r.Lifecycle,
-			len(r.Body.Hide) > 0, r.Body.Quota != nil, r.Body.CallsOnly, r.Body.WholeOrg,
+			len(r.Body.Hide) > 0, r.Body.Quota != nil, r.Body.CallsOnly, r.Body.WholeOrg, r.ModelKey,
 		},
 	}
 }
@@ -46,15 +47,16 @@ func ruleRights(_ state.View, r *row) (see, revert []op.Right) {
 
 func revertRule(tx *op.Tx, r, was *row) error {
 	if was == nil {
-		// The creation of the rule is rolled back: archive it unchanged.
+		// The creation of the rule is rolled back: archive it. The rule that it replaced may need the key again.
 		ended := *r
+		ended.ModelKey = ""
 		was, ended.Lifecycle = &ended, Archived
 	}
-	same := was.Body.equal(&r.Body)
+	same := was.Body.equal(&r.Body) && was.ModelKey == r.ModelKey
 	switch {
 	case same && was.Lifecycle == r.Lifecycle:
 		return op.NothingToRevert("the rule is as it was")
-	case r.Lifecycle == Archived && was.Lifecycle == Archived:
+	case r.Lifecycle == Archived && was.Lifecycle == Archived && !was.Body.equal(&r.Body):
 		return notActive()
 	}
 	if !same {
@@ -63,6 +65,10 @@ func revertRule(tx *op.Tx, r, was *row) error {
 		}
 	}
 	before := *r
+	if err := r.setModelKey(tx, was.ModelKey); err != nil {
+		return err
+	}
+
 	r.Body, r.Lifecycle = was.Body, was.Lifecycle
 	if !same {
 		r.append(tx, "rolled back")

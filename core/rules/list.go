@@ -19,6 +19,7 @@ type ListInput struct {
 	ActiveOnly *bool  `json:"active_only,omitempty" op:"query" doc:"whether to list only active rules; default true"`
 	Accepted   bool   `json:"accepted,omitempty" op:"query" doc:"omit rules that you administer only by an offer"`
 	Findings   bool   `json:"findings,omitempty" op:"query,perpage" doc:"also return why each rule has no effect, or less than it appears to have"`
+	ModelKey   string `json:"model_key,omitempty" op:"query,max=400" doc:"only the rule with this key; with a trailing slash all keys with that prefix, and a slash alone selects all keys"`
 	op.Paging
 }
 
@@ -26,7 +27,7 @@ type ListInput struct {
 // rules.
 var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Rule]]{
 	Name:    "list",
-	Schema:  3,
+	Schema:  4,
 	Summary: "List the rules that you administer, highest priority first.",
 	Route:   "GET /v1/rules",
 	Access:  op.Anyone("list"),
@@ -43,6 +44,10 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Rule]]{
 		return op.Page[Rule]{}, f
 	}
 	found := byPriority.Scan(v, state.Range{Prefix: state.Key(key.RulePriority), After: last})
+	if in.ModelKey != "" {
+		found = keyed(v, in.ModelKey, last)
+	}
+
 	examine := state.Wired[Wiring](v).Examine(v)
 
 	show := func(r *row) (Rule, bool) {

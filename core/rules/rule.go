@@ -67,6 +67,8 @@ type row struct {
 	// MayCoverFiles is set for a retention rule that was created at feature.FileRetention or later. It never changes,
 	// so no edit, binding or rollback makes an earlier rule remove files.
 	MayCoverFiles bool `cbor:"15,keyasint,omitempty"`
+	// ModelKey ties a rule of the cluster to the model of an application; see package modelkey.
+	ModelKey string `cbor:"16,keyasint,omitempty"`
 }
 
 // body is the content of one version of a rule.
@@ -149,7 +151,7 @@ var rows = state.NewTable(state.Spec[row]{
 			to(state.Key(key.Object, r.ObjectID))
 		}
 	},
-	Indexes: []*state.Index[row]{byPriority},
+	Indexes: []*state.Index[row]{byPriority, byModelKey},
 })
 
 var versions = state.NewTable(state.Spec[version]{
@@ -260,12 +262,16 @@ type Rule struct {
 	CreatedBy   urn.ID     `json:"created_by" doc:"the principal that created the rule"`
 	UpdatedAt   state.Time `json:"updated_at" doc:"when the rule was last changed"`
 	EntryID     urn.ID     `json:"registry_entry_id" doc:"the registry entry of the rule"`
+	ModelKey    string     `json:"model_key,omitempty" doc:"the unique key of the rule in the model of an application; absent if it has none"`
 	op.Examined
 }
 
 // TableColumns implements op.Listed.
 func (Rule) TableColumns() []string {
-	return []string{"id", "name", "rule_type", "effect", "lifecycle", "scope_id?", "object_id?", "priority", "conditions"}
+	return []string{
+		"id", "name", "model_key?", "rule_type", "effect", "lifecycle", "scope_id?", "object_id?", "priority",
+		"conditions",
+	}
 }
 
 // ETagVersion returns the version for the ETag header.
@@ -286,7 +292,7 @@ func (r *row) shown() Rule {
 		ID: r.ID, Name: r.Name, Description: r.Description, Type: r.Type, Effect: r.Body.Effect, Priority: r.Body.Priority,
 		Conditions: r.Body.conditions(), ScopeID: optional.Of(r.ScopeID), ObjectID: optional.Of(r.ObjectID), Lifecycle: r.Lifecycle,
 		Version: r.Version, CreatedAt: r.CreatedAt, CreatedBy: r.CreatedBy, UpdatedAt: r.UpdatedAt, EntryID: r.EntryID, Effects: r.Body.optedOut(),
-		Reach: r.Body.reach(),
+		Reach: r.Body.reach(), ModelKey: r.ModelKey,
 	}
 }
 

@@ -19,17 +19,22 @@ type UpdateInput struct {
 	Reach      string  `json:"reach,omitempty" op:"enum=scope|organization,schema=3,since=13" doc:"organization makes a rule that is bound to an organization cover all of its objects and scopes, by every way of access, owners included; scope, the default, covers only access through the organization itself"`
 	Reason     string  `json:"reason,omitempty" op:"max=1024" doc:"the reason, for the history"`
 	Version    uint64  `json:"version,omitempty" op:"min=1" doc:"the expected current version; the request fails if it has changed"`
+
+	ModelKey op.Patch[string] `json:"model_key,omitzero" op:"max=400,schema=4,since=13" doc:"a unique key in the model of an application, only for rules of the cluster; null or an empty text removes it. It can also be changed while the rule is archived"`
 	op.Strictness
 }
 
 // Update adds a new version of a rule, which takes effect immediately.
 var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Rule]{
-	Name:      "update",
-	Schema:    3,
-	Summary:   "Update a rule by adding a new version.",
-	Route:     "PATCH /v1/rules/{id}",
-	Access:    op.Anyone("rule_change"),
-	Faults:    []fault.Code{fault.NotFound, fault.PermissionDenied, fault.PreconditionFailed, fault.VersionConflict, fault.ValidationFailed, fault.PayloadTooLarge, fault.LimitExceeded},
+	Name:    "update",
+	Schema:  4,
+	Summary: "Update a rule by adding a new version.",
+	Route:   "PATCH /v1/rules/{id}",
+	Access:  op.Anyone("rule_change"),
+	Faults: []fault.Code{
+		fault.NotFound, fault.PermissionDenied, fault.PreconditionFailed, fault.VersionConflict, fault.ValidationFailed,
+		fault.PayloadTooLarge, fault.LimitExceeded, fault.AlreadyExists,
+	},
 	Example:   UpdateInput{ID: exampleID, Conditions: op.JSON(`{"action":"delete"}`), Reason: "updates are fine"},
 	Result:    example,
 	Undo:      op.Reversible("rule.update with the previous values"),
@@ -49,7 +54,7 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Rule]{
 		return Rule{}, err
 	}
 
-	if r.Lifecycle != Active {
+	if r.Lifecycle != Active && !in.namesOnlyKey() {
 		return Rule{}, notActive()
 	}
 
@@ -63,7 +68,11 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Rule]{
 		return Rule{}, f
 	}
 
-	if content.equal(&r.Body) {
+	if err := r.setModelKey(tx, in.ModelKey.Or(r.ModelKey)); err != nil {
+		return Rule{}, err
+	}
+
+	if content.equal(&r.Body) && r.ModelKey == before.ModelKey {
 		return r.output(tx), nil
 	}
 
@@ -81,8 +90,17 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Rule]{
 	return r.output(tx), nil
 })
 
+func (in *UpdateInput) namesOnlyKey() bool {
+	namesContent := len(in.Conditions) > 0 || in.Effect != "" || in.Priority != nil || in.Effects != nil || in.Reach != ""
+	return in.ModelKey.Given && !namesContent
+}
+
 // over returns the content of the rule after the update.
 func (in *UpdateInput) over(r *row, level uint64) (body, *fault.Fault) {
+	if in.namesOnlyKey() { // a rule of an earlier level would be read anew
+		return r.Body, nil
+	}
+
 	effect := cmp.Or(in.Effect, r.Body.Effect)
 	priority := optional.Or(in.Priority, r.Body.Priority)
 	conditions := r.Body.conditions()

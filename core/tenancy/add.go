@@ -31,7 +31,10 @@ var Add = op.NewCommand(Ops, op.Spec[AddInput, Membership]{
 	Doc:     "If the member is a group (a principal of kind group or team), its members have the same access; it can have every role but owner. For an organization, this is org.add_member. In a scope below an organization, only active members of the organization can be added. The membership ends when they leave the organization and is not restored if they return.",
 	Route:   "POST /v1/scopes/{id}/members",
 	Status:  201,
-	Access:  op.May("membership_change", op.Admin, func(in AddInput) op.Target { return op.Scope(in.ID) }).Delegable(),
+	Access: op.Or(
+		op.May("membership_change", op.Admin, func(in AddInput) op.Target { return op.Scope(in.ID) }).Delegable(),
+		"cluster administrators, to name the owner of a scope with a model_key that has none left", decideSuccession,
+	),
 	Faults: []fault.Code{
 		fault.NotFound, fault.PermissionDenied, fault.ScopeFrozen, fault.PrincipalInactive, fault.InvalidRole, fault.ValidationFailed,
 		fault.OrgNotActive, fault.RoleHierarchy, fault.DuplicateMembership, fault.InvalidIDType, fault.PreconditionFailed,
@@ -75,7 +78,7 @@ func addMember(tx *op.Tx, in AddInput) (Membership, error) {
 	}
 
 	op.EndProbe(tx)
-	if in.Role.OnScope() >= op.Admin {
+	if in.Role.OnScope() >= op.Admin && !namesSuccessor(tx.View(), in) {
 		if err := tx.RequireLevel("membership_change", op.Own, op.Scope(in.ID)); err != nil {
 			return Membership{}, err
 		}

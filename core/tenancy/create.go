@@ -13,17 +13,22 @@ type CreateInput struct {
 	ParentID    urn.ID  `json:"parent_id,omitempty" op:"id=scp|org" doc:"ID of the parent scope, of which you must be an administrator; if absent, the organization of the API key or the header Weir-Org, else none"`
 	Description string  `json:"description,omitempty" op:"max=4096" doc:"purpose of the scope"`
 	Metadata    op.JSON `json:"metadata,omitempty" op:"max=16KiB" doc:"your own data, a JSON object"`
+	ModelKey    string  `json:"model_key,omitempty" op:"max=400,schema=2,since=13" doc:"a unique key in the model of an application, such as crm/staff; only for cluster administrators, and outside organizations"`
 }
 
 // Create creates a scope with the caller as its owner. A child scope requires admin on the
 // parent, because its members can read what is shared into the parent.
 var Create = op.NewCommand(Ops, op.Spec[CreateInput, Scope]{
 	Name:    "create",
+	Schema:  2,
 	Summary: "Create a scope; you become its owner.",
 	Route:   "POST /v1/scopes",
 	Status:  201,
 	Access:  op.Anyone("scope_create").Impersonable().Delegable(),
-	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied, fault.ScopeFrozen, fault.OrgNotActive, fault.LimitExceeded, fault.PreconditionFailed},
+	Faults: []fault.Code{
+		fault.NotFound, fault.PermissionDenied, fault.ScopeFrozen, fault.OrgNotActive, fault.LimitExceeded,
+		fault.PreconditionFailed, fault.AlreadyExists,
+	},
 	Example: CreateInput{Name: "Team", Description: "Shared files of the team", Metadata: op.JSON(`{"color":"blue"}`)},
 	Result:  example,
 	Undo:    op.Reversible("scope.archive"),
@@ -56,6 +61,12 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Scope]{
 			return Scope{}, fault.New(fault.LimitExceeded, "scopes can be nested at most %d levels deep; choose a parent further up", MaxDepth).With("max_depth", int64(MaxDepth))
 		}
 	}
+
+	if err := h.checkModelKey(tx, "scope_create", in.ModelKey, true); err != nil {
+		return Scope{}, err
+	}
+
+	h.ModelKey = in.ModelKey
 	if f := h.create(tx); f != nil {
 		return Scope{}, f
 	}

@@ -31,7 +31,8 @@ type scopeContent struct {
 	RestrictsGuests bool `json:"restricts_guests,omitempty"`
 	RefusesPersonal bool `json:"refuses_personal,omitempty"`
 	// Public is only ever narrowed by a rollback.
-	Public Public `json:"public,omitzero"`
+	Public   Public `json:"public,omitzero"`
+	ModelKey string `json:"model_key,omitempty"`
 }
 
 func (h *Header) content() scopeContent {
@@ -39,7 +40,7 @@ func (h *Header) content() scopeContent {
 	return scopeContent{
 		Name: s.Name, Description: s.Description, Metadata: string(s.Metadata), Status: s.Status, Slug: h.Slug, Frozen: h.Frozen,
 		OwnsObjects: h.OwnsObjects, RestrictsGuests: h.RestrictsGuests, Public: h.public(),
-		RefusesPersonal: h.RefusesPersonal,
+		RefusesPersonal: h.RefusesPersonal, ModelKey: h.ModelKey,
 	}
 }
 
@@ -47,8 +48,9 @@ func knownScope(_ state.View, h *Header) op.EntityState {
 	return op.EntityState{ScopeID: h.ID, Version: h.Version, Ended: h.Archived, State: h.shown(), Audited: h, Content: h.content()}
 }
 
-func scopeRights(_ state.View, id urn.ID) (see, revert []op.Right) {
-	return []op.Right{{Target: op.Scope(id), Level: op.Read}}, []op.Right{{Target: op.Scope(id), Level: op.Own}}
+func scopeRights(v state.View, id urn.ID) (see, revert []op.Right) {
+	see = []op.Right{{Target: op.Scope(id), Level: op.Read}}
+	return see, withManagers(v, id, op.Right{Target: op.Scope(id), Level: op.Own})
 }
 
 func revertScope(tx *op.Tx, h, was *Header) error {
@@ -93,6 +95,11 @@ func revertScope(tx *op.Tx, h, was *Header) error {
 		return err
 	}
 
+	if err := h.checkModelKey(tx, "rollback", was.ModelKey, false); err != nil {
+		return err
+	}
+
+	h.ModelKey = was.ModelKey
 	h.Name, h.Slug, h.Description, h.Metadata = was.Name, was.Slug, was.Description, was.Metadata
 	h.Archived, h.Frozen, h.Suspended = was.Archived, was.Frozen, was.Suspended
 	h.OwnsObjects, h.RestrictsGuests = was.OwnsObjects, was.RestrictsGuests
@@ -202,7 +209,18 @@ func membershipRights(v state.View, id urn.ID) (see, revert []op.Right) {
 		{Target: op.Principal(m.PrincipalID), Level: op.Own},
 		{Permission: op.Administer},
 	}
-	return see, []op.Right{{Target: op.Scope(m.ScopeID), Level: op.Own}}
+	owners := op.Right{Target: op.Scope(m.ScopeID), Level: op.Own}
+	if m.isFounding(v) { // the undo of the scope's creation includes it, but leaves it unchanged
+		return see, withManagers(v, m.ScopeID, owners)
+	}
+
+	return see, []op.Right{owners}
+}
+
+// isFounding reports whether the membership was made with its scope, and has not changed since.
+func (m *Membership) isFounding(v state.View) bool {
+	h, ok := Find(v, m.ScopeID)
+	return ok && m.Version == 1 && m.Role == Owner && m.PrincipalID == h.OwnerID && m.CreatedAt == h.CreatedAt
 }
 
 func revertMembership(tx *op.Tx, id urn.ID, past state.View) error {

@@ -13,6 +13,8 @@ type ScopeInput struct {
 
 func target(in ScopeInput) op.Target { return op.Scope(in.ID) }
 
+func scopeID(in ScopeInput) urn.ID { return in.ID }
+
 // Get returns a scope. Its members, members of the scopes above it and cluster administrators
 // can see it.
 var Get = op.NewQuery(Ops, op.Spec[ScopeInput, Scope]{

@@ -23,6 +23,7 @@ type Filter struct {
 	Name     string `json:"name,omitempty" op:"query,max=256" doc:"only scopes with this name; letter case is ignored"`
 	Slug     string `json:"slug,omitempty" op:"query,max=63" doc:"only the organization with this slug"`
 	Accepted bool   `json:"accepted,omitempty" op:"query" doc:"omit scopes that you see only by an offer"`
+	ModelKey string `json:"model_key,omitempty" op:"query,max=400" doc:"only the scope with this key; with a trailing slash all keys with that prefix, and a slash alone selects all keys. A list by key also has the public scopes that you can read"`
 }
 
 // ListInput is the input of List.
@@ -39,16 +40,20 @@ const sortBound = 10000
 // List returns the scopes that the caller can see, oldest first.
 var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Scope]]{
 	Name:    "list",
-	Schema:  5,
+	Schema:  6,
 	Summary: "List the scopes that you can see.",
 	Doc:     "If the order is by name, or newest first for callers who are not cluster administrators, the list can sort at most 10,000 scopes; filter by parent_id to reduce them.",
 	Route:   "GET /v1/scopes",
-	Access:  op.Anyone("list"),
+	Access:  op.Publicly(op.Anyone("list"), func(in ListInput) op.PublicRead { return in.publicRead() }),
 	Faults:  []fault.Code{fault.InvalidCursor, fault.LimitExceeded},
 	Example: ListInput{Filter: Filter{OwnerID: exampleOwner}},
 	Result:  op.NewPage([]Scope{example}, ""),
 	Cursor:  []string{urn.PrefixScope, urn.PrefixOrg},
 }, func(v *op.View, in ListInput) (op.Page[Scope], error) {
+	if in.ModelKey != "" {
+		return in.listKeyed(v), nil
+	}
+
 	way, f := in.iterate(v)
 	if f != nil {
 		return op.Page[Scope]{}, f
@@ -156,14 +161,18 @@ type Count struct {
 // Counted returns the number of scopes that List would return.
 var Counted = op.NewQuery(Ops, op.Spec[Filter, Count]{
 	Name:    "count",
-	Schema:  3,
+	Schema:  4,
 	Summary: "Count the scopes that you can see.",
 	Doc:     "Visits at most 5,000 scopes.",
 	Route:   "GET /v1/scopes/count",
-	Access:  op.Anyone("list"),
+	Access:  op.PubliclyWithCredential(op.Anyone("list"), func(in Filter) op.PublicRead { return in.publicRead() }),
 	Example: Filter{OwnerID: exampleOwner},
 	Result:  Count{Count: 1, Complete: true},
 }, func(v *op.View, in Filter) (Count, error) {
+	if in.ModelKey != "" {
+		return Count{Count: uint64(len(in.keyed(v))), Complete: true}, nil
+	}
+
 	w := candidates(v, in, "", false)
 	defer w.close()
 	var n Count

@@ -85,6 +85,8 @@ type Header struct {
 	WasPublic bool `cbor:"28,keyasint,omitempty" json:"-"`
 	// RefusesPersonal is set for an organization that has turned personal_objects off.
 	RefusesPersonal bool `cbor:"29,keyasint,omitempty" json:"refuses_personal,omitempty"`
+	// ModelKey ties the scope to the model of an application; see package modelkey.
+	ModelKey string `cbor:"30,keyasint,omitempty" json:"model_key,omitempty"`
 }
 
 // Status returns the status that results from the flags.
@@ -122,7 +124,7 @@ var headers = state.NewTable(state.Spec[Header]{
 			to(state.Key(key.Scope, h.ParentID))
 		}
 	},
-	Indexes: []*state.Index[Header]{byParent, bySlug, byIncoming},
+	Indexes: []*state.Index[Header]{byParent, bySlug, byIncoming, byModelKey},
 })
 
 // bySlug finds an organization by slug. Revoked organizations release theirs.
@@ -162,11 +164,14 @@ type Scope struct {
 	Version     uint64     `json:"version" doc:"incremented with each change"`
 	Depth       uint64     `json:"depth" doc:"number of scopes above it"`
 	Public      *Public    `json:"public,omitempty" doc:"the access without a membership; absent unless the scope is public"`
+	ModelKey    string     `json:"model_key,omitempty" doc:"the unique key of the scope in the model of an application; absent if it has none"`
 }
 
 // TableColumns implements op.Listed.
 func (Scope) TableColumns() []string {
-	return []string{"id", "name", "status", "public?", "parent_id?", "owner_id", "description?", "created_at"}
+	return []string{
+		"id", "name", "model_key?", "status", "public?", "parent_id?", "owner_id", "description?", "created_at",
+	}
 }
 
 // ETagVersion returns the version for the ETag header.
@@ -176,6 +181,7 @@ func (h *Header) shown() Scope {
 	s := Scope{
 		ID: h.ID, Name: h.Name, Description: h.Description, OwnerID: h.OwnerID, Status: h.Status(),
 		Metadata: h.Metadata, CreatedAt: h.CreatedAt, Version: h.Version, Depth: h.Depth, ParentID: optional.Of(h.ParentID), Public: h.Public(),
+		ModelKey: h.ModelKey,
 	}
 	s.Metadata = canon.OrEmptyObject(s.Metadata)
 	return s

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -41,6 +42,14 @@ func admitVisitor(s *openState, q *query, invalid error) error {
 		read = op.PublicReadOf(q.operation, q.call, q.in)
 	}
 	v := s.viewFor(q.caller, q.call.Trace)
+	if read.ModelKey != "" {
+		read = op.PublicRead{In: tenancy.FirstPublic(&v, read.ModelKey), Target: op.NewObject("")}
+	}
+
+	if read.In == "" {
+		return op.CredentialRequired()
+	}
+
 	v.PublicIn = read.In
 	d := v.Decide("read", op.Read, read.Target)
 	if !d.Allowed {

@@ -26,6 +26,9 @@ func namedInURL(r *http.Request) (name, id string) {
 	if id := r.PathValue("id"); id != "" {
 		return "id", id
 	}
+	if filter := r.URL.Query().Get("model_key"); filter != "" {
+		return "model_key", filter
+	}
 	return "scope_id", r.URL.Query().Get("scope_id")
 }
 

@@ -115,6 +115,10 @@ func (f *Finder) ID(ctx context.Context, r Reference) (urn.ID, error) {
 
 // search returns the entities that have the text as their id or name.
 func (f *Finder) search(ctx context.Context, d directory, r Reference) (found []Entry, err error) {
+	if found, err = f.byModelKey(ctx, r); err != nil || found != nil {
+		return found, err
+	}
+
 	for _, runner := range f.runners {
 		// A lookup by id is faster than a search, but the audit trail records it if it fails. So it is
 		// left to the search for a capitalized word, which is probably a name.

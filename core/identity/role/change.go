@@ -6,6 +6,7 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/feature"
+	"github.com/weir-store/weir/core/modelkey"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/registry"
@@ -22,12 +23,14 @@ type CreateInput struct {
 	Name        string          `json:"name" op:"required,min=1,max=64" doc:"name of the role: a-z 0-9 _ -, starting with a letter"`
 	Description string          `json:"description,omitempty" op:"max=1024" doc:"description of the role for people"`
 	Permissions []op.Permission `json:"permissions" op:"required,max=64,enum=permission" doc:"cluster permissions of the role; you must have them yourself; cluster.admin is only available through the role admin"`
+	ModelKey    string          `json:"model_key,omitempty" op:"max=400,schema=2,since=13" doc:"a key that assigns the role to the model of an application, such as crm/helpdesk; only for cluster administrators"`
 }
 
 // Create creates a role. It has no effect until it is assigned.
 var Create = op.NewCommand(Ops, op.Spec[CreateInput, Role]{
 	Name:    "create",
 	Since:   feature.Roles,
+	Schema:  2,
 	Summary: "Create a role: a named set of cluster permissions.",
 	Route:   "POST /v1/admin/roles",
 	Status:  201,
@@ -51,6 +54,9 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Role]{
 	if err := tx.RequireGrantable("create", target, in.Permissions...); err != nil {
 		return Role{}, err
 	}
+	if err := modelkey.CheckChange(tx, "create", target, "", in.ModelKey); err != nil {
+		return Role{}, err
+	}
 	if f := CheckSupported(tx, in.Permissions...); f != nil {
 		return Role{}, f
 	}
@@ -65,7 +71,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Role]{
 	}
 	r := &Role{
 		Name: in.Name, Description: in.Description, Permissions: ordered(in.Permissions), Lifecycle: Active,
-		CreatedAt: tx.Time(), CreatedBy: tx.Caller.ID, Version: 1, EntryID: e.ID,
+		CreatedAt: tx.Time(), CreatedBy: tx.Caller.ID, Version: 1, EntryID: e.ID, ModelKey: in.ModelKey,
 	}
 	roles.Insert(tx.Tx, r)
 	tx.Record(op.Record{Action: "create", Entity: Entity, TargetID: target.ID, After: r})
@@ -100,6 +106,8 @@ type UpdateInput struct {
 	Description *string         `json:"description,omitempty" op:"max=1024" doc:"description of the role for people"`
 	Permissions []op.Permission `json:"permissions,omitzero" op:"max=64,enum=permission" doc:"the new set of cluster permissions; you must have those that you add or remove"`
 	Version     uint64          `json:"version,omitempty" doc:"the version that you read; the request fails if there is a newer one"`
+
+	ModelKey op.Patch[string] `json:"model_key,omitzero" op:"max=400,schema=2,since=13" doc:"a key that assigns the role to the model of an application; null or an empty text removes it. Only cluster administrators can change it"`
 }
 
 // Update changes a role. The change applies to all principals with the role at the same
@@ -107,6 +115,7 @@ type UpdateInput struct {
 var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Role]{
 	Name:      "update",
 	Since:     feature.Roles,
+	Schema:    2,
 	Summary:   "Change the permissions of a role, with immediate effect for all principals that have it.",
 	Route:     "PATCH /v1/admin/roles/{name}",
 	Access:    op.Holding("update", op.WriteRoles, op.Administer),
@@ -134,6 +143,10 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Role]{
 		return Role{}, err
 	}
 	if err := tx.RequireAll("update", target, difference(before.Permissions, r.Permissions)...); err != nil {
+		return Role{}, err
+	}
+	r.ModelKey = in.ModelKey.Or(r.ModelKey)
+	if err := modelkey.CheckChange(tx, "update", target, before.ModelKey, r.ModelKey); err != nil {
 		return Role{}, err
 	}
 	if f := CheckSupported(tx, added...); f != nil {

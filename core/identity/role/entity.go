@@ -3,6 +3,7 @@ package role
 import (
 	"strings"
 
+	"github.com/weir-store/weir/core/modelkey"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
@@ -14,10 +15,11 @@ type content struct {
 	Description string `json:"description"`
 	Permissions string `json:"permissions"`
 	Lifecycle   string `json:"lifecycle"`
+	ModelKey    string `json:"model_key,omitempty"`
 }
 
 func (r *Role) content() content {
-	return content{r.Description, strings.Join(slicesx.Strings(r.Permissions), " "), r.Lifecycle}
+	return content{r.Description, strings.Join(slicesx.Strings(r.Permissions), " "), r.Lifecycle, r.ModelKey}
 }
 
 // The history of roles. A rollback can restore permissions that the caller does not have,
@@ -36,6 +38,7 @@ var _ = op.NewRowEntity(Ops, op.RowEntity[Role]{
 		next := *now
 		if was != nil {
 			next.Description, next.Permissions, next.Lifecycle = was.Description, was.Permissions, was.Lifecycle
+			next.ModelKey = was.ModelKey
 		} else {
 			next.Lifecycle = Archived
 		}
@@ -46,7 +49,11 @@ var _ = op.NewRowEntity(Ops, op.RowEntity[Role]{
 		if now.Lifecycle == Active {
 			gives = difference(gives, now.Permissions)
 		}
-		if err := tx.RequireGrantable("rollback", op.Target{Entity: Entity, ID: urn.ID(now.Name)}, gives...); err != nil {
+		target := op.Target{Entity: Entity, ID: urn.ID(now.Name)}
+		if err := tx.RequireGrantable("rollback", target, gives...); err != nil {
+			return err
+		}
+		if err := modelkey.CheckChange(tx, "rollback", target, now.ModelKey, next.ModelKey); err != nil {
 			return err
 		}
 		next.write(tx)

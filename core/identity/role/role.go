@@ -36,6 +36,7 @@ type Role struct {
 	CreatedBy   urn.ID          `cbor:"6,keyasint" json:"created_by,omitempty" doc:"the principal that created it"`
 	Version     uint64          `cbor:"7,keyasint" json:"version" doc:"increases with each change"`
 	EntryID     urn.ID          `cbor:"8,keyasint" json:"registry_entry_id,omitempty" doc:"its entry in the registry"`
+	ModelKey    string          `cbor:"9,keyasint,omitempty" json:"model_key,omitempty" doc:"the key of the role in the model of an application; absent if it has none"`
 	BuiltIn     bool            `cbor:"-" json:"built_in" doc:"whether the role exists in every cluster and cannot be changed"`
 }
 

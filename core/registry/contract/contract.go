@@ -66,6 +66,10 @@ type Content struct {
 
 	References []ObjectReference `cbor:"16,keyasint,omitempty" json:"references,omitempty" doc:"the paths that contain the IDs of other objects"`
 	FieldOrder []string          `cbor:"17,keyasint,omitempty" json:"field_order,omitempty" doc:"the paths of the fields in the order of tables and forms; other properties follow as in schema"`
+
+	Defaults bool     `cbor:"19,keyasint,omitempty" json:"defaults,omitempty" doc:"true if a create fills absent fields from the keyword default; absent otherwise"`
+	Label    []string `cbor:"20,keyasint,omitempty" json:"label,omitempty" doc:"the paths of the fields by which tables, pickers and diffs show an object"`
+	ModelKey string   `cbor:"21,keyasint,omitempty" json:"model_key,omitempty" doc:"the key of the contract in the model of an application; absent if it has none"`
 }
 
 // Columns implements op.Tabular.

@@ -65,9 +65,14 @@ func (c *Contract) nextOrder(in SetInput) (order []string, _ *fault.Fault) {
 	if in.FieldOrder == nil {
 		return in.WrittenOrder, nil
 	}
+	return dataPaths(in.FieldOrder, "/field_order")
+}
+
+// dataPaths returns a list of distinct paths into the data, in their usual spelling. pointer is its place in the input.
+func dataPaths(texts []string, pointer string) (paths []string, _ *fault.Fault) {
 	seen := map[string]bool{}
-	for i, text := range in.FieldOrder {
-		at := "/field_order/" + strconv.Itoa(i)
+	for i, text := range texts {
+		at := pointer + "/" + strconv.Itoa(i)
 		if len(text) > maxOrderedBytes {
 			return nil, fault.Invalid(at, "must have at most "+strconv.Itoa(maxOrderedBytes)+" bytes")
 		}
@@ -82,9 +87,9 @@ func (c *Contract) nextOrder(in SetInput) (order []string, _ *fault.Fault) {
 			return nil, fault.Invalid(at, "is an earlier path; name each path once")
 		}
 		seen[path.String()] = true
-		order = append(order, path.String())
+		paths = append(paths, path.String())
 	}
-	return order, nil
+	return paths, nil
 }
 
 // written is a JSON value whose members are in the order of its text. The names of an array are its indexes.

@@ -31,6 +31,10 @@ type SetInput struct {
 	FieldOrder   []string `json:"field_order,omitzero" op:"max=1000,schema=4,since=12" doc:"the order of the fields in tables and forms, as paths such as data.title; by default an unchanged schema keeps its order, and another one has the order in which its properties are written"`
 	WrittenOrder []string `json:"written_order,omitempty" op:"prepared,schema=4,since=12" doc:"the paths of the properties in the order of the request"`
 
+	Defaults *bool            `json:"defaults,omitempty" op:"schema=5,since=13" doc:"true makes a create fill absent fields from the keyword default; absent keeps the setting"`
+	Label    []string         `json:"label,omitzero" op:"max=8,schema=5,since=13,words,clear=remove the label" doc:"the paths of the fields by which tables, pickers and diffs show an object, such as data.name; absent keeps them, and an empty list removes them"`
+	ModelKey op.Patch[string] `json:"model_key,omitzero" op:"max=400,schema=5,since=13" doc:"a key that assigns a contract of the cluster to the model of an application, such as crm/contact; absent keeps it, and null or an empty text removes it"`
+
 	op.Strictness
 }
 
@@ -38,7 +42,7 @@ type SetInput struct {
 var Set = op.NewCommand(Ops, op.Spec[SetInput, Contract]{
 	Name:    "set",
 	Since:   feature.Contracts,
-	Schema:  4,
+	Schema:  5,
 	Summary: "Set the JSON Schema that the data of a type must satisfy.",
 	Doc: "The call replaces all settings but omitted references, and reactivates an archived contract. Existing objects stay as they are; their next change must " +
 		"satisfy the schema. The contract of an organization applies to its objects in addition to the contract of the cluster.",
@@ -128,6 +132,10 @@ func set(tx *op.Tx, in SetInput) (Contract, error) {
 	content := Content{
 		Schema: in.Schema, Mode: cmp.Or(in.Mode, ModeEnforce), Formats: cmp.Or(in.Formats, FormatsAssert), Description: in.Description, Status: Active,
 		References: references, FieldOrder: order,
+	}
+
+	if err := c.addModelFields(tx, in, &content); err != nil {
+		return Contract{}, err
 	}
 
 	if err := c.checkCascades(tx, content); err != nil {

@@ -1,0 +1,11 @@
+package modelkey_test
+
+import (
+	"testing"
+
+	"github.com/weir-store/weir/tests/fixture/tenants"
+)
+
+func TestScopes(t *testing.T) { tenants.Run(t, "testdata/scopes.txt") }
+
+func TestRulesRolesAndContracts(t *testing.T) { tenants.Run(t, "testdata/records.txt") }
