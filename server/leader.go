@@ -78,6 +78,8 @@ func (l *leaderTasks) founder(store runner.Store) *worker.Founder {
 		Store: store, ClusterID: l.backend.cluster.ClusterID, Level: l.backend.cluster.CommonLevel, Seal: c.Keyring.AllowSealing(),
 		Root: worker.FirstKey{Given: c.RootKey, File: filepath.Join(c.Data, datadir.RootKeyFile)},
 		Host: worker.FirstKey{Given: c.HostKey, File: filepath.Join(c.Data, datadir.HostKeyFile)},
+
+		DataAccess: c.RootDataAccess,
 	}
 }
 

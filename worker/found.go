@@ -34,6 +34,8 @@ type Founder struct {
 	Root, Host FirstKey
 	// Seal makes a new cluster seal content, if its feature level allows that.
 	Seal bool
+	// DataAccess gives the first administrator the permissions data.read and data.write.
+	DataAccess bool
 }
 
 // FirstKey is an initial API key.
@@ -68,6 +70,7 @@ func (f *Founder) Found(ctx context.Context) error {
 	}
 
 	in.SealContent = f.Seal && feature.ContentSealing.EnabledAt(in.Level)
+	in.DataAccess = f.DataAccess && feature.AllData.EnabledAt(in.Level)
 	if in.Level == 1 {
 		in.Level = 0 // nodes that support no other level can read this
 	}

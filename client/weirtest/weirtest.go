@@ -25,7 +25,6 @@ import (
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/server/gateway"
@@ -43,7 +42,7 @@ import (
 type Store struct {
 	// URL is the base URL of the API.
 	URL string
-	// Root is the first administrator.
+	// Root is the first administrator. As in weir dev, it also has the permissions data.read and data.write.
 	Root *Actor
 
 	tb   testing.TB
@@ -57,7 +56,7 @@ type Store struct {
 func Start(tb testing.TB) *Store {
 	tb.Helper()
 	node := solo.Open(tb, rowcache.New(memdb.New(), 1<<20, key.Hot), core.NewCatalog())
-	node.Bootstrap(system.Level)
+	node.BootstrapForDevelopment()
 
 	server, err := transport.NewServer(transport.Config{
 		Sets: core.Sets(), Runner: node.Gateway, Inspector: gateway.NewInspector(node.Gateway),

@@ -161,7 +161,9 @@ func manageableUser(v *op.View, id urn.ID) (*identity.Principal, error) {
 }
 
 // beyondAdministrators are the permissions that op.Administer does not include.
-var beyondAdministrators = []op.Permission{op.ReadAudit, op.ActAsHost, op.WriteTuples, op.WorkJobs}
+var beyondAdministrators = []op.Permission{
+	op.ReadAudit, op.ActAsHost, op.WriteTuples, op.WorkJobs, op.ReadData, op.WriteData,
+}
 
 // checkOwnCredential returns an error if a password would outlast a restriction of the caller's key.
 func checkOwnCredential(tx *op.Tx, user urn.ID) error {

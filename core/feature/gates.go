@@ -487,6 +487,9 @@ const (
 	// AcceptedOwners counts only owners who have accepted for the protection of the last owner. At earlier levels, an
 	// owner who has only been offered the role counts too.
 	AcceptedOwners Gate = 13
+	// AllData adds the permissions data.read and data.write, and the input all_data. At earlier levels, they are
+	// refused.
+	AllData Gate = 13
 	// BackupInspection records the inspections of the place of backups. At earlier levels, a fork appears only as the
 	// error of a backup.
 	BackupInspection Gate = 13

@@ -86,6 +86,8 @@ type Request struct {
 	PublicIn urn.ID
 	// HiddenScopes are the scopes whose members get nothing from a share into them, since the answer goes to a stranger.
 	HiddenScopes ScopeSet
+	// AllData is Caller.AllData. The access of an owner then replaces all reasons for access to an object.
+	AllData bool
 	// ByLink is View.ByLink.
 	ByLink bool
 	// Masks is View.Masks, for Authorizer.Mask.

@@ -53,6 +53,8 @@ type Caller struct {
 	PluginID urn.ID
 	// ByFileLink reports that the bearer of a file link makes the call. The other fields describe the creator of the link.
 	ByFileLink bool
+	// AllData is set while an operation with the input all_data runs; see UsesAllData.
+	AllData bool
 }
 
 // System is the ID of the cluster itself as a caller.
@@ -288,6 +290,9 @@ func (tx *Tx) Record(r Record) {
 	}
 	if tx.reason != "" && !slices.ContainsFunc(r.Metadata, func(m fault.Member) bool { return m.Name == "reason" }) {
 		r.Metadata = append(slices.Clip(r.Metadata), fault.Member{Name: "reason", Value: tx.reason})
+	}
+	if tx.Caller.AllData {
+		r.Metadata = append(slices.Clip(r.Metadata), fault.Member{Name: AllData, Value: true})
 	}
 	tx.records = append(tx.records, r)
 }

@@ -181,6 +181,8 @@ type Operation struct {
 	TakesContent, ShowsContent bool
 	// scopeOfNew is the function of WithScopeOfNew, or nil.
 	scopeOfNew func(in any) urn.ID
+	// allData is the member all_data of the input, or nil.
+	allData *Field
 	// HasFindings reports whether the output embeds Examined.
 	HasFindings bool
 	// Needs lists the services of the node that Prepare or the handler of a query uses.
@@ -320,6 +322,10 @@ func (a *Access) permitted() string { return strings.Join(slicesx.Strings(a.perm
 // Authorize decides whether the caller may run the operation with this input, based on the current
 // state and rules.
 func Authorize(o *Operation, v View, in any) *Decision {
+	if AsksAllData(o, in) {
+		return authorizeAllData(o, v, in)
+	}
+
 	d := authorizeInOrg(o, v, in)
 	if !d.Allowed && d.AuditAction == "" {
 		d.AuditAction = o.rule.auditAction
@@ -455,6 +461,7 @@ func declare(set *Set, kind Kind, typed typedSpec) *Operation {
 	o.Paged, o.IsRaw = ok && cursor.Query, out == reflect.TypeFor[Raw]()
 	_, o.ETagged = o.Result.(interface{ ETagVersion() uint64 })
 	o.HasFindings = reflect.PointerTo(out).Implements(reflect.TypeFor[findingsSetter]())
+	o.allData, _ = o.Input.Field(AllData)
 	declareCursor(o)
 	o.probing.field = RecordField(o)
 	o.sealedOutput = o.Output.hasSealed()

@@ -165,6 +165,7 @@ func (v *View) CheckEffectOf(principal urn.ID, action string, need Level, target
 	r := v.request(action, need, target)
 	r.Principal, r.Agent, r.Blocks = principal, v.Caller.AgentOf(principal), principal == v.Caller.ID
 	r.Effect = true
+	r.AllData = r.AllData && principal == v.Caller.ID
 	rule, denied := v.Authorizer.DeniedByRule(v.Now, r)
 	r.Need = None // the fault names no level
 	return r.forbidden(rule, denied)
@@ -196,7 +197,7 @@ func (v *View) request(action string, need Level, target Target) Request {
 	return Request{
 		Principal: v.Caller.ID, Agent: v.Caller.AgentOf(v.Caller.ID), Action: action, Target: target, Need: need,
 		Time: v.Time, Environment: v.Environment(), OrgID: v.OrgID(), OrgKey: v.Caller.OrgID != "", Brief: !v.AllReasons, ByLink: v.ByLink,
-		Blocks: !v.IgnoresBlocks, OmitsOffers: v.OmitsOffers(), PublicIn: v.PublicIn,
+		Blocks: !v.IgnoresBlocks, OmitsOffers: v.OmitsOffers(), PublicIn: v.PublicIn, AllData: v.Caller.AllData,
 	}
 }
 

@@ -78,7 +78,14 @@ func decodeOutput(o *Operation, raw JSON) (reflect.Value, error) {
 
 // Execute runs the handler of a command, then the functions that it scheduled with AfterHandler,
 // then the callbacks of the command. It refuses a command that changes a frozen organization.
-func Execute(o *Operation, tx *Tx, in any) (any, error) { return executeUnlessFrozen(o, tx, in) }
+func Execute(o *Operation, tx *Tx, in any) (any, error) {
+	if !tx.Caller.AllData && tx.Caller.UsesAllData(o, in) {
+		tx.Caller.AllData = true
+		defer func() { tx.Caller.AllData = false }() // the next operation of a batch has its own input
+	}
+
+	return executeUnlessFrozen(o, tx, in)
+}
 
 func execute(o *Operation, tx *Tx, in any) (any, error) {
 	if tx.selectOrg(o, in) {

@@ -64,6 +64,11 @@ func (v *View) AsCaller(g ObjectQuery) ObjectQuery {
 // setAnswer sets the handler of a query. If it has omitted offers, the output gets the member OffersOmitted.
 func setAnswer(o *Operation, handle func(v *View, in any) (any, error)) {
 	o.Answer = func(v *View, in any) (any, error) {
+		v, err := withAllData(o, v, in)
+		if err != nil {
+			return nil, err
+		}
+
 		listing := viewFor(o, v, in)
 		out, err := handle(listing, in)
 		if err != nil || listing == v || !*listing.omitted {

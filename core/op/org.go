@@ -93,7 +93,7 @@ func authorizeInOrg(o *Operation, v View, in any) *Decision {
 	}
 
 	named := v.OrgID()
-	if named == "" || v.Caller.ID == "" || v.Caller.ID == System {
+	if named == "" || v.Caller.ID == "" || v.Caller.ID == System || v.Caller.AllData {
 		return authorize(o, v, in)
 	}
 	switch path := orgInPath(o, in); {

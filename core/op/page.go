@@ -36,6 +36,8 @@ type Page[T any] struct {
 	// OffersOmitted is set by Operation.Answer.
 	OffersOmitted bool   `json:"offers_omitted,omitempty" doc:"true if items that are only offered to you, or to an agent's user, were left out"`
 	Warning       string `json:"warning,omitempty" doc:"a likely mistake in the filter, with its fix"`
+	// Denied exists only for items that implement AllDataLister.
+	Denied uint64 `json:"denied,omitempty" op:"denied" doc:"with all_data: the number of objects that this page leaves out, because a rule denies you to read them"`
 }
 
 // Counted returns the page with the length of the whole list.
@@ -58,7 +60,7 @@ func (p Page[T]) appenders(whole any) (items []JSONAppender, rest Page[Nothing])
 			items = append(items, any(&p.Items[i]).(JSONAppender))
 		}
 	}
-	return items, Page[Nothing]{[]Nothing{}, nil, p.NextCursor, p.HasMore, p.Total, p.OffersOmitted, p.Warning}
+	return items, Page[Nothing]{[]Nothing{}, nil, p.NextCursor, p.HasMore, p.Total, p.OffersOmitted, p.Warning, p.Denied}
 }
 
 // marshalPage encodes a page whose items encode themselves.

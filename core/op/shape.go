@@ -313,7 +313,7 @@ func fieldsOf(t reflect.Type, index []int) []*Field {
 			panic(fmt.Sprintf("op: %s.%s has no json name", t, f.Name))
 		}
 		shape := memberShape(&f, index != nil)
-		if shape == nil {
+		if shape == nil || isNeverDenied(t, &f) {
 			continue
 		}
 		field := &Field{Name: name, Doc: f.Tag.Get("doc"), Shape: shape, Omit: strings.Contains(rest, "omitempty") || strings.Contains(rest, "omitzero"), index: at}
@@ -344,6 +344,7 @@ var flagOptions = map[string]func(*Field){
 	"ordered":  func(f *Field) { f.Ordered = true },
 	"perpage":  func(f *Field) { f.PerPage = true },
 	"included": func(*Field) {}, // see memberShape
+	"denied":   func(*Field) {}, // see isNeverDenied
 
 	"words":      func(f *Field) { f.Hints.Words = true },
 	"past":       func(f *Field) { f.Hints.Past = true },

@@ -15,6 +15,7 @@ import (
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/fsm"
 	"github.com/weir-store/weir/server/auditindex"
@@ -104,13 +105,24 @@ func (s *Store) Bootstrap(level uint64) {
 // BootstrapAs is Bootstrap for a cluster with another ID.
 func (s *Store) BootstrapAs(id string, level uint64) {
 	s.tb.Helper()
+	s.bootstrap(apikey.FoundInput{ClusterID: id, Level: level})
+}
+
+// BootstrapForDevelopment is Bootstrap at the newest level, with a first administrator as in weir dev.
+func (s *Store) BootstrapForDevelopment() {
+	s.tb.Helper()
+	s.bootstrap(apikey.FoundInput{ClusterID: clusterID, Level: system.Level, DataAccess: true})
+}
+
+func (s *Store) bootstrap(in apikey.FoundInput) {
+	s.tb.Helper()
 	digest := RootToken.Digest()
 	s.Root = RootToken.Reveal()
-	s.System(apikey.Found.Operation, apikey.FoundInput{
-		ClusterID: id, Level: level, KeyID: RootToken.KeyID, Digest: hex.EncodeToString(digest[:]),
-	})
+	in.KeyID = RootToken.KeyID
+	in.Digest = hex.EncodeToString(digest[:])
+	s.System(apikey.Found.Operation, in)
 
-	if feature.EpochKeys.EnabledAt(level) {
+	if feature.EpochKeys.EnabledAt(in.Level) {
 		s.FirstEpoch()
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/registry"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -22,6 +23,7 @@ type FoundInput struct {
 	HostDigest  string `json:"host_digest,omitempty" op:"min=64,max=64" doc:"SHA-256 hash of its secret, in hex"`
 	Level       uint64 `json:"level,omitempty" op:"schema=3" doc:"initial feature level, which every node must support; 1 if absent"`
 	SealContent bool   `json:"seal_content,omitempty" op:"schema=4,since=11" doc:"encrypt the content of objects from the start"`
+	DataAccess  bool   `json:"data_access,omitempty" op:"schema=5,since=13" doc:"give the first administrator data.read and data.write, for development"`
 }
 
 // FoundOutput identifies the new cluster and its first principals.
@@ -41,7 +43,7 @@ const (
 // permissions, the first host with the permission to act for users, and their keys.
 var Found = op.NewCommand(Ops, op.Spec[FoundInput, FoundOutput]{
 	Name:    "found",
-	Schema:  4,
+	Schema:  5,
 	Summary: "Initialize the cluster with its first administrator and its first host.",
 	Access:  op.Internal("create"),
 	Faults:  []fault.Code{fault.AlreadyExists},
@@ -72,7 +74,7 @@ var Found = op.NewCommand(Ops, op.Spec[FoundInput, FoundOutput]{
 	}
 	out := FoundOutput{ClusterID: s.ClusterID, RootID: Root}
 	if f := addInitial(tx, identity.Principal{
-		ID: Root, Kind: "administrator", DisplayName: "First administrator", Permissions: initialPermissions(),
+		ID: Root, Kind: "administrator", DisplayName: "First administrator", Permissions: in.rootPermissions(),
 	}, in.KeyID, in.Digest); f != nil {
 		return FoundOutput{}, f
 	}
@@ -89,9 +91,18 @@ var Found = op.NewCommand(Ops, op.Spec[FoundInput, FoundOutput]{
 })
 
 // initialPermissions returns the permissions of the first administrator. They must not
-// change, so that existing logs stay valid; op.Administer includes all later permissions.
+// change, so that existing logs stay valid; op.Administer includes or can grant all later permissions.
 func initialPermissions() []op.Permission {
 	return []op.Permission{op.ReadAudit, op.Administer, op.ActAsHost, op.WriteTuples}
+}
+
+// rootPermissions returns initialPermissions, and for a development cluster also the access to all data.
+func (in *FoundInput) rootPermissions() []op.Permission {
+	if !in.DataAccess {
+		return initialPermissions()
+	}
+
+	return slicesx.SortUnique(append(initialPermissions(), op.ReadData, op.WriteData))
 }
 
 // addInitial adds one of the first principals and its key.
