@@ -522,6 +522,9 @@ const (
 	// PublicRefusals gives the reason when a command is refused on an object that the caller can read publicly. At
 	// earlier levels, the detail reports a missing object.
 	PublicRefusals Gate = 13
+	// ReferenceOptions adds existing and all_referrers to the references of contracts. At earlier levels, on_delete
+	// applies only to later values, and restrict only to referrers that the deleter can read.
+	ReferenceOptions Gate = 13
 	// RuleTargets keeps a rate limit rule from counting the command that creates and binds it. At earlier levels, a
 	// rule has no target until a later command binds it.
 	RuleTargets Gate = 13

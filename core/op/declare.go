@@ -183,7 +183,7 @@ type Operation struct {
 	scopeOfNew func(in any) urn.ID
 	// allData is the member all_data of the input, or nil.
 	allData *Field
-	// HasFindings reports whether the output embeds Examined.
+	// HasFindings reports whether the output embeds Examined, or the command has the option AddsFindings.
 	HasFindings bool
 	// Needs lists the services of the node that Prepare or the handler of a query uses.
 	Needs []Service
@@ -460,8 +460,8 @@ func declare(set *Set, kind Kind, typed typedSpec) *Operation {
 	cursor, ok := o.Input.Field("cursor")
 	o.Paged, o.IsRaw = ok && cursor.Query, out == reflect.TypeFor[Raw]()
 	_, o.ETagged = o.Result.(interface{ ETagVersion() uint64 })
-	o.HasFindings = reflect.PointerTo(out).Implements(reflect.TypeFor[findingsSetter]())
 	o.allData, _ = o.Input.Field(AllData)
+	o.HasFindings = o.HasFindings || reflect.PointerTo(out).Implements(reflect.TypeFor[findingsSetter]())
 	declareCursor(o)
 	o.probing.field = RecordField(o)
 	o.sealedOutput = o.Output.hasSealed()

@@ -34,6 +34,10 @@ func (f *Examined) SetFindings(all []GuardFinding) {
 	}
 }
 
+// AddsFindings lets a command whose output is Nothing have an Examiner. A reply with findings then has an Examined as
+// its output.
+func AddsFindings(o *Operation) { o.HasFindings = true }
+
 // Strictness is embedded in the input of a command that has an Examiner.
 type Strictness struct {
 	Strict bool `json:"strict,omitempty" op:"unlogged" doc:"fail with validation-failed, and change nothing, if the reply would have findings"`
@@ -164,6 +168,10 @@ func FindingsOf(v *View, o *Operation, logged canon.Value, outputs [][]byte) ([]
 func WithFindings(o *Operation, raw JSON, all []GuardFinding) (JSON, error) {
 	if len(all) == 0 {
 		return raw, nil
+	}
+
+	if _, empty := o.Result.(Nothing); empty {
+		return Marshal(Examined{Findings: &all})
 	}
 
 	return EditOutput(o, raw, func(out any) { out.(findingsSetter).SetFindings(all) })

@@ -26,10 +26,16 @@ const (
 
 var isReferenced = fault.Reason("reference-restricts", "other objects refer to this one with on_delete restrict; delete them or change their references first")
 
+var hasHiddenReferrers = fault.Reason("reference-restricts-hidden",
+	"objects that you cannot read refer to this one with on_delete restrict; an owner of the organization gets their IDs")
+
+// unnamed stands for all referrers that count, and whose IDs the caller must not learn.
+const unnamed urn.ID = ""
+
 // InUse is the objects.Check.Applies of CheckDelete.
 func InUse(v state.View, _ string, _ urn.ID) bool { return inUse(v) }
 
-// CheckDelete refuses the deletion of an object while a referrer that the caller can read restricts it.
+// CheckDelete refuses the deletion of an object while a referrer restricts it for the caller.
 func CheckDelete(tx *op.Tx, c *objects.Mutation) error {
 	v, target := tx.View(), c.Before
 	if !takesPart(target) || c.After.IsDraft() { // the merge checks it, and may delete the referrers too
@@ -46,6 +52,12 @@ func CheckDelete(tx *op.Tx, c *objects.Mutation) error {
 	if len(found) == 0 {
 		return nil
 	}
+
+	found = slices.DeleteFunc(found, func(id urn.ID) bool { return id == unnamed })
+	if len(found) == 0 {
+		return fault.New(fault.PreconditionFailed, "%s", hasHiddenReferrers)
+	}
+
 	f := fault.New(fault.PreconditionFailed, "%s", isReferenced)
 	if objects.HasReadScope(v, target.ID) {
 		f = f.With("referrers", slicesx.Strings(found))
@@ -78,8 +90,8 @@ func restricting(v *op.View, target *objects.Header, limit int) (found []urn.ID,
 				return
 			}
 			limit--
-			if r.restricts(v, target) && !slices.Contains(found, r.ID) {
-				found = append(found, r.ID)
+			if name, counts := r.restricts(v, target); counts && !slices.Contains(found, name) {
+				found = append(found, name)
 			}
 		}
 		complete = true
@@ -107,10 +119,22 @@ func candidates(v *op.View, target *objects.Header) iter.Seq[*referrer] {
 	}
 }
 
-// restricts reports whether the referrer counts for the caller.
-func (r *referrer) restricts(v *op.View, target *objects.Header) bool {
+// restricts reports whether the referrer counts for the caller. name is its ID, or unnamed.
+func (r *referrer) restricts(v *op.View, target *objects.Header) (name urn.ID, counts bool) {
 	h, declared := r.binding(v, target, contract.Restrict)
-	return len(declared) > 0 && h.Accepted(v, v.Time) && isVisible(v.WithoutOffers(), h, declared)
+	if len(declared) > 0 && h.Accepted(v, v.Time) && isVisible(v.WithoutOffers(), h, declared) {
+		return r.ID, true
+	}
+
+	if target.OrgID == "" || !slices.ContainsFunc(declared, contract.Declared.CountsAllReferrers) {
+		return unnamed, false
+	}
+
+	if contract.OwnsOrg(v, target.OrgID) {
+		return r.ID, true
+	}
+
+	return unnamed, true
 }
 
 // isVisible reports whether the caller can read an object, and the path of one of some references in it.

@@ -34,6 +34,12 @@ type ObjectReference struct {
 	Names []string `cbor:"5,keyasint" json:"-"`
 	// Since is the version of the contract that has declared this path with this type and this OnDelete.
 	Since uint64 `cbor:"6,keyasint" json:"-"`
+
+	// Existing and AllReferrers are stored as true or nil. In an input, nil keeps the stored value.
+	Existing     *bool `cbor:"7,keyasint,omitempty" json:"existing,omitempty" doc:"apply the reference to existing objects too, in the background; a cascade needs the permission data.write; absent keeps the stored value"`
+	AllReferrers *bool `cbor:"8,keyasint,omitempty" json:"all_referrers,omitempty" doc:"restrict also counts the referrers in the organization that the deleter cannot read; only in contracts of the cluster; absent keeps the stored value"`
+
+	Build *ReferenceBuild `cbor:"-" json:"build,omitempty" doc:"the progress of existing, in the newest version; an input ignores it"`
 }
 
 // Declared is a reference with its contract.
@@ -66,10 +72,17 @@ func (c *Contract) nextReferences(in SetInput) (next []ObjectReference, _ *fault
 		if slices.ContainsFunc(next, func(other ObjectReference) bool { return other.Path == r.Path }) {
 			return nil, fault.Invalid(at+"/path", "is the path of an earlier reference; declare each path once")
 		}
-		r.Since = c.Version + 1
+
+		was := ObjectReference{Since: c.Version + 1}
 		if i := slices.IndexFunc(c.References, r.declaresAlike); i >= 0 {
-			r.Since = c.References[i].Since
+			was = c.References[i]
 		}
+
+		r.Since = was.Since
+		if f := r.setOptions(at, &was, c.OrgID); f != nil {
+			return nil, f
+		}
+
 		next = append(next, r)
 	}
 	return next, nil
@@ -146,10 +159,20 @@ func (c *Contract) checkCascades(tx *op.Tx, next Content) error {
 	if next.Status != Active || !slices.ContainsFunc(next.References, isNew) || tx.Caller.Holds(op.Administer) {
 		return nil
 	}
-	if org, ok := tenancy.Find(tx, c.OrgID); ok {
-		if _, role, active := tenancy.OrgRank(tx, org, tx.Caller.ID, tx.Time()); active && role == tenancy.Owner {
-			return nil
-		}
+	if OwnsOrg(tx.View(), c.OrgID) {
+		return nil
 	}
 	return fault.New(fault.PermissionDenied, "%s", onlyOwnersCascade)
+}
+
+// OwnsOrg reports whether the caller is an active owner of an organization, which may be empty.
+func OwnsOrg(v *op.View, id urn.ID) bool {
+	org, ok := tenancy.Find(v.Now, id)
+	if !ok {
+		return false
+	}
+
+	_, role, active := tenancy.OrgRank(v.Now, org, v.Caller.ID, v.Time)
+
+	return active && role == tenancy.Owner
 }

@@ -73,6 +73,10 @@ func prepareSet(env op.Env, in *SetInput) (string, error) {
 		in.WrittenOrder = writtenOrder(env.Received().Input, in.Schema)
 	}
 
+	if err := prepareOptions(env, in.References); err != nil {
+		return "", err
+	}
+
 	// The pipeline refuses an edition at earlier levels.
 	if err != nil || feature.ContractEditions.EnabledAt(level) || in.Edition != 0 {
 		return "", err
