@@ -99,11 +99,14 @@ func NewWiring() Wiring {
 		},
 		Objects:    objectCallbacks(),
 		References: references.Wiring{Holds: lifecycle.HeldBy},
-		Contract:   contract.Wiring{Findings: guards.OfContract, IsUncovered: references.IsUncovered},
-		Unique:     unique.Wiring{Findings: guards.OfUnique},
-		Consent:    consent.Wiring{Accepted: access.Accepted, Joined: tenancy.Joined},
-		Access:     access.Wiring{ReadsAreStrict: reads.AreStrict},
-		Identity:   identity.Wiring{Orgs: org.Organizations{}},
+		Contract: contract.Wiring{
+			Findings: guards.OfContract, IsUncovered: references.IsUncovered,
+			Renamed: unique.FollowRenames,
+		},
+		Unique:   unique.Wiring{Findings: guards.OfUnique},
+		Consent:  consent.Wiring{Accepted: access.Accepted, Joined: tenancy.Joined},
+		Access:   access.Wiring{ReadsAreStrict: reads.AreStrict},
+		Identity: identity.Wiring{Orgs: org.Organizations{}},
 		Tenancy: tenancy.Wiring{
 			FailsLoginPolicy:   oidc.FailsLoginPolicy,
 			MembershipEnded:    invitation.RevokeOfMember,
@@ -151,6 +154,7 @@ func objectCallbacks() objects.Wiring {
 		SealingFile:     blob.FollowSealing,
 		Homes:           access.Authorizer{},
 		Selector:        access.Authorizer{},
+		RenamedFields:   contract.RenamedFields,
 		OrgOfKey:        connector.OrgOfKey,
 	}
 }
@@ -224,8 +228,11 @@ func objectChecks() objects.Wiring {
 				Name: "redactions of the owner", Objects: change.Adoption.With(change.Enter), Since: feature.OrgOutranksAuthors,
 				Unless: org.AdoptsAsOwner, Applies: rules.HidesAny, OnlyAsksIfSealed: true, Run: rules.CheckAdopted,
 			},
-			{Name: "contracts, references", Objects: writes, Applies: contract.Applies, Run: checkContracts},
-			{Name: "contracts, references", Objects: entries, Since: since, Unless: org.AdoptsAsOwner, Applies: contract.Applies, Run: checkContracts},
+			{Name: "contracts, references", Objects: writes, Applies: contract.Checks, Run: checkContracts},
+			{
+				Name: "contracts, references", Objects: entries, Since: since, Unless: org.AdoptsAsOwner,
+				Applies: contract.Checks, Run: checkContracts,
+			},
 			{Name: "stores the references", Objects: returns | reentries, Since: since, Applies: contract.Applies, Run: references.Check},
 			{Name: "unique fields", Objects: writes | returns | entries | reentries, Applies: unique.Applies, Run: unique.Check},
 			{Name: "unique key", Files: returns | undoing, Run: blob.TakeKey},
@@ -243,8 +250,12 @@ func objectChecks() objects.Wiring {
 	}
 }
 
-// checkContracts checks the schemas and then the references. As one check, they cost a type without contracts one lookup.
+// checkContracts checks the renamed fields, the schemas and the references. As one check, they cost a type without
+// contracts one lookup.
 func checkContracts(tx *op.Tx, c *objects.Mutation) error {
+	if err := contract.CheckRenamed(tx, c); err != nil {
+		return err
+	}
 	if err := contract.CheckWrite(tx, c); err != nil {
 		return err
 	}

@@ -9,7 +9,9 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/optional"
+	"github.com/weir-store/weir/core/registry/contract"
 	"github.com/weir-store/weir/core/rules"
+	"github.com/weir-store/weir/core/rules/redaction"
 	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
@@ -231,6 +233,8 @@ func evaluateRules(v *op.View, p *identity.Principal, r op.Request, question rul
 		On: question.on, InOrg: question.inOrg,
 		IsMember: (&memberships{view: v, at: r.Time, principal: p.ID}).has,
 	}
+
+	s.Paths = redaction.CoveredTexts(contract.RenamedFields(v, q.ObjectType), s.Paths)
 
 	if len(question.scopes) == 0 && r.Action == "read" && r.Target.ID != "" {
 		for _, way := range j.publicReasons(&r) {

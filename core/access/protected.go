@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/change"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/registry/contract"
 	"github.com/weir-store/weir/core/rules"
 	"github.com/weir-store/weir/core/rules/redaction"
 	"github.com/weir-store/weir/core/slicesx"
@@ -223,6 +224,7 @@ func deniedPaths(v state.View, r op.Request, paths []string) urn.ID {
 		protectionsOf = j.draftProtections
 	}
 	p := protectionsOf(r, h)
+	paths = redaction.CoveredTexts(contract.RenamedFields(v, h.Type), paths)
 	rule, _ := p.violated(func(protected string) bool {
 		return slices.ContainsFunc(paths, func(path string) bool { return redaction.Overlap(protected, path) })
 	})

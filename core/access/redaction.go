@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/registry/contract"
 	"github.com/weir-store/weir/core/rules"
 	"github.com/weir-store/weir/core/rules/redaction"
 	"github.com/weir-store/weir/core/slicesx"
@@ -175,6 +176,10 @@ func (m *masker) mask(h *objects.Header, ways []op.Reason) *redaction.Mask {
 
 	m.limitTexts(h, each)
 	selected := redaction.Select(each...)
+	if !m.literal && selected.Cost > 0 {
+		selected = selected.Across(contract.RenamedFields(m.view, h.Type))
+	}
+
 	if !m.charge(selected.Cost) {
 		return redaction.Everything()
 	}

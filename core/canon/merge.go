@@ -1,6 +1,9 @@
 package canon
 
-import "slices"
+import (
+	"bytes"
+	"slices"
+)
 
 // Merge applies a JSON merge patch (RFC 7396). Where the patch has an object, its members are merged
 // into the members of the target, and null removes a member. Any other value replaces the target.
@@ -70,4 +73,17 @@ func (v Value) Equal(w Value) bool {
 	return v.Kind == w.Kind && v.Bool == w.Bool && v.Text == w.Text &&
 		slices.EqualFunc(v.Elems, w.Elems, Value.Equal) &&
 		slices.EqualFunc(v.Members, w.Members, func(a, b Member) bool { return a.Name == b.Name && a.Value.Equal(b.Value) })
+}
+
+// Equivalent is Equal, but compares numbers by their value. Clients that send back what they have read often write 1.0
+// as 1.
+func (v Value) Equivalent(w Value) bool {
+	if v.Kind == Number && w.Kind == Number {
+		return v.Text == w.Text || bytes.Equal(AppendNumberKey(nil, v.Text), AppendNumberKey(nil, w.Text))
+	}
+
+	sameMember := func(a, b Member) bool { return a.Name == b.Name && a.Value.Equivalent(b.Value) }
+
+	return v.Kind == w.Kind && v.Bool == w.Bool && v.Text == w.Text &&
+		slices.EqualFunc(v.Elems, w.Elems, Value.Equivalent) && slices.EqualFunc(v.Members, w.Members, sameMember)
 }

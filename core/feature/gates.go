@@ -525,6 +525,9 @@ const (
 	// ReferenceOptions adds existing and all_referrers to the references of contracts. At earlier levels, on_delete
 	// applies only to later values, and restrict only to referrers that the deleter can read.
 	ReferenceOptions Gate = 13
+	// RenamedFields adds the field renamed to the contracts of the cluster. At earlier levels, a guard covers only the
+	// paths that it names.
+	RenamedFields Gate = 13
 	// RuleTargets keeps a rate limit rule from counting the command that creates and binds it. At earlier levels, a
 	// rule has no target until a later command binds it.
 	RuleTargets Gate = 13

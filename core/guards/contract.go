@@ -22,8 +22,13 @@ func ofContractSet(v *op.View, in contract.SetInput, out contract.Contract) []fi
 	}
 
 	found := slices.Concat(ofContract(v, c, in.References != nil), ofInvalidObjects(v, c))
+	found = slices.Concat(ofRemovedEntries(out.RemovedRenames), found, ofConflicts(v, c))
 
 	f := fieldsUnder(v, c)
+	if in.References == nil && in.Renamed != nil {
+		found = append(found, ofEarlierReferrers(v, c)...)
+	}
+
 	if in.References == nil {
 		for _, r := range c.References {
 			found = append(found, ofStrandedPath(f, r.Names, "the reference to the type "+strconv.Quote(r.Type))...)
@@ -46,7 +51,7 @@ func ofContract(v *op.View, c *contract.Contract, withReferences bool) []finding
 		return nil
 	}
 
-	found := slices.Concat(ofContractType(v, c), ofSchema(v, c), ofMisspeltProperties(v, c))
+	found := slices.Concat(ofContractType(v, c), ofSchema(v, c), ofMisspeltProperties(v, c), ofRenamed(v, c))
 	if withReferences {
 		found = slices.Concat(found, ofReferences(v, c), ofEarlierReferrers(v, c))
 	}
@@ -101,7 +106,7 @@ func ofReferences(v *op.View, c *contract.Contract) (found []finding) {
 	for i, r := range c.References {
 		at := "/references/" + strconv.Itoa(i)
 		found = append(found, f.check([]datapath.Path{datapath.Of(r.Names...)}, at+"/path")...)
-		found = append(found, f.checkHoldsIDs(r.Names, at+"/path")...)
+		found = append(found, f.checkHoldsIDs(f.current(r.Names), at+"/path")...)
 		if r.Type == c.Type {
 			continue
 		}

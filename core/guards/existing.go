@@ -43,7 +43,7 @@ func ofEarlierReferrers(v *op.View, c *contract.Contract) (found []finding) {
 	reported := make([]bool, len(c.References))
 	for h, data := range existingObjects(v, c) {
 		for i, r := range c.References {
-			d := contract.Declared{ContractID: c.ID, ObjectReference: r}
+			d := c.Declare(v, r)
 			if !reported[i] && references.IsUncovered(v, h, data, &d) {
 				reported[i] = true
 				found = append(found, r.Uncovered(h.ID, "/references/"+strconv.Itoa(i)+"/on_delete"))

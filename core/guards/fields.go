@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/registry/contract"
+	"github.com/weir-store/weir/core/rename"
 	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -40,6 +41,8 @@ type fields struct {
 	budget        searchBudget
 	// size is the memory of the parsed schemas and objects.
 	size int
+	// renamed are the renamed fields of the type. A guard for any path of a known field is correct.
+	renamed rename.Fields
 	// paths caches the result of knownPaths.
 	paths [][]string
 }
@@ -64,7 +67,7 @@ func fieldsOf(v *op.View, typ string, org urn.ID) *fields {
 
 // declaredFields returns the fields in some contracts. If these declare none, the result has no findings.
 func declaredFields(v *op.View, typ string, contracts []*contract.Contract) *fields {
-	f := &fields{typ: typ, root: &fieldNode{}}
+	f := &fields{typ: typ, root: &fieldNode{}, renamed: renamedFields(v, typ)}
 	for _, c := range contracts {
 		f.root.schemas = append(f.root.schemas, schemaOf(v, c))
 		f.size += canon.ParsedSize(c.Schema)
@@ -80,7 +83,7 @@ func declaredFields(v *op.View, typ string, contracts []*contract.Contract) *fie
 func sampledFields(v *op.View, typ string) *fields {
 	sample, size := sampleOf(v, typ, sampledBytes)
 
-	return &fields{typ: typ, root: &fieldNode{values: sample}, size: size}
+	return &fields{typ: typ, root: &fieldNode{values: sample}, size: size, renamed: renamedFields(v, typ)}
 }
 
 func fieldsOfAllTypes(v *op.View, org urn.ID) *fields {
@@ -176,6 +179,9 @@ func (f *fields) addExamples(v *op.View, contracts []*contract.Contract) {
 		f.root.schemas = append(f.root.schemas, schemaOf(v, c))
 		f.contractTypes = append(f.contractTypes, c.Type)
 		f.size += canon.ParsedSize(c.Schema)
+		if f.typ == "" {
+			f.renamed = append(f.renamed, c.RenamedFields...)
+		}
 	}
 
 	for _, c := range contracts {
@@ -196,7 +202,7 @@ func (f *fields) check(readings []datapath.Path, pointer string) []finding {
 	freeForm := false
 	for _, path := range readings {
 		nodes := f.follow(path.Names())
-		if len(nodes) > len(path) {
+		if len(nodes) > len(path) || f.hasRenamed(path) {
 			return nil
 		}
 

@@ -310,7 +310,7 @@ func rulesWithUndeclaredPaths(v *op.View, typ string, org urn.ID, f *fields) (al
 				all = append(all, finding{
 					Code: "guard-path-undeclared", Pointer: "/schema",
 					Detail: fmt.Sprintf("the rule %q (%s) names %.200s, which the schema does not declare", r.Name, r.ID, p.text),
-					Fix:    "add the new path of the field to the rule with rule.update, or declare the field",
+					Fix:    "declare the field; if it has a new path, add an entry to renamed in the contract of the cluster",
 				})
 			}
 		}

@@ -17,7 +17,7 @@ func OfUnique(v *op.View, c *unique.Constraint) []op.GuardFinding {
 	for i, names := range c.Members {
 		pointer := "/paths/" + strconv.Itoa(i)
 		found = append(found, f.check([]datapath.Path{datapath.Of(names...)}, pointer)...)
-		found = append(found, f.checkScalar(names, pointer)...)
+		found = append(found, f.checkScalar(f.current(names), pointer)...)
 	}
 
 	if c.Status == unique.Failed {
@@ -25,6 +25,14 @@ func OfUnique(v *op.View, c *unique.Constraint) []op.GuardFinding {
 			Code:   "unique-failed",
 			Detail: "the constraint refuses nothing, because its build has failed with the cause " + c.Cause,
 			Fix:    "remove the cause and create the constraint again, or delete it",
+		})
+	}
+
+	if c.HasDuplicates(v) {
+		found = append(found, finding{
+			Code:   "unique-duplicates",
+			Detail: "some objects had equal values under different paths before an entry of renamed made them one field",
+			Fix:    "change or delete the objects that unique.list names; if this finding stays, create the constraint again",
 		})
 	}
 

@@ -7,7 +7,9 @@ import (
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/datapath"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/rename"
 	"github.com/weir-store/weir/core/rules/redaction"
 	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
@@ -45,10 +47,17 @@ func (c *Mutation) ChangedPaths(tx *op.Tx, paths []string, asNew bool) ([]string
 		about = append(about, path, strconv.FormatBool(hidden[i]))
 	}
 
+	renamed := c.renamedFields(tx, readings)
+	for _, field := range renamed {
+		about = append(about, field.Key())
+	}
+
 	indexes, err := deriveValue(tx, about, func(texts [][]byte) (indexes []byte) {
+		was := c.parseCompared(texts[0])
+		is := c.parseCompared(texts[1])
 		named := c.parsePatch(texts[2])
-		for i, changed := range redaction.Changed(readings, c.parseCompared(texts[0]), c.parseCompared(texts[1])) {
-			if changed || (hidden[i] && (c.Patch == nil || redaction.Named(readings[i], named))) {
+		for i, changed := range redaction.ChangedAcross(renamed, readings, was, is) {
+			if changed || (hidden[i] && (c.Patch == nil || redaction.NamedAcross(renamed, readings[i], named))) {
 				indexes = binary.AppendUvarint(indexes, uint64(i))
 			}
 		}
@@ -60,6 +69,32 @@ func (c *Mutation) ChangedPaths(tx *op.Tx, paths []string, asNew bool) ([]string
 		changed, indexes = append(changed, paths[i]), indexes[size:]
 	}
 	return slices.Compact(changed), err
+}
+
+// renamedFields returns the renamed fields of the object's type, and charges their comparison at some paths.
+func (c *Mutation) renamedFields(tx *op.Tx, paths []datapath.Path) rename.Fields {
+	if !feature.RenamedFields.Enabled(tx) {
+		return nil
+	}
+
+	renamed := state.Wired[Wiring](tx).RenamedFields(tx, c.After.Type)
+	if renamed == nil || c.Draft {
+		return renamed
+	}
+
+	size := current(tx, c.After).Size
+	if c.Before != nil {
+		size += current(tx, c.Before).Size
+	}
+
+	for _, path := range paths {
+		state.Charge(tx, renamed.Size()*state.StepWork)
+		if renamed.Covers(path.Names()) {
+			RedactWork.Charge(tx, size*uint64(1+len(renamed.Within(path.Names()))))
+		}
+	}
+
+	return renamed
 }
 
 // readingsOf returns the readings of some protected paths, and the path of each.

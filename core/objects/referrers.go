@@ -56,14 +56,19 @@ func (r *relations) countReferrers(referrer search.Referrer, found map[urn.ID]*R
 	for _, id := range slices.Sorted(maps.Keys(found)) {
 		ids = append(ids, search.Text(string(id)))
 	}
+
 	var referring search.Query
-	referring.In(referrer.Path, ids)
-	referring.Select(referrer.Path)
+	paths := withAliases(r.v.Now, referrer.Type, referrer.Path)
+	referring.InAny(paths, ids)
+	for _, path := range paths {
+		referring.Select(path)
+	}
+
 	in := r.list.within(referrer.Type)
 	v := withPublicIn(r.v, in.ScopeID)
 	eachReference := func(note func(from search.ID, to *Referrers)) (uint64, error) {
 		return collect(v, in, referring, func(from search.ID, values []search.Value) (work int) {
-			for text := range values[0].Texts() {
+			for text := range distinctTexts(values) {
 				if to := found[urn.ID(text)]; to != nil {
 					note(from, to)
 				}

@@ -105,7 +105,7 @@ func (r *relations) include(item *Object) bool {
 		data = r.v.Mask(item.ID).Omit(data)
 	}
 
-	for _, text := range search.TextsAt(data, r.expand) {
+	for _, text := range search.TextsAt(data, withAliases(r.v.Now, item.Type, r.expand...)) {
 		id := urn.ID(text)
 		if r.seen[id] || !urn.IsValid(id, urn.PrefixObject) {
 			continue

@@ -2,6 +2,7 @@ package objects
 
 import (
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/rename"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -39,6 +40,8 @@ type Wiring struct {
 	// type are.
 	HasReadPolicies func(v state.View) bool
 	ListsAreStrict  func(v *op.View, typ string) bool
+	// RenamedFields returns the renamed fields of a type.
+	RenamedFields func(v state.View, typ string) rename.Fields
 	// OrgOfKey returns the organization whose imports a key seals.
 	OrgOfKey func(v state.View, ref string) urn.ID
 }

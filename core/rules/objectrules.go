@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/registry/contract"
 	"github.com/weir-store/weir/core/rules/redaction"
 	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
@@ -141,5 +142,5 @@ func protectedIn(v state.View, h *objects.Header) (paths []string) {
 		}
 	}
 
-	return paths
+	return redaction.CoveredTexts(contract.RenamedFields(v, h.Type), paths)
 }

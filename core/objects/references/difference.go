@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/core/objects/change"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/registry/contract"
+	"github.com/weir-store/weir/core/rename"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -67,6 +68,9 @@ func (x *comparison) question(more ...string) op.Question {
 	}
 	for _, d := range x.declared {
 		about = append(about, d.Path, d.Type, d.OnDelete, strconv.FormatBool(d.Owned))
+		if d.Aliases != nil {
+			about = append(about, rename.Field(d.Aliases).Key())
+		}
 	}
 	return x.change.Subject().Question(about...)
 }

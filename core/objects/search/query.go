@@ -86,6 +86,19 @@ func (q *Query) In(p Path, values []Value) {
 	q.filter.operands = append(q.filter.operands, condition{op: in, path: q.use(p), values: values})
 }
 
+// InAny is In for a value at any of some paths.
+func (q *Query) InAny(paths []Path, values []Value) {
+	first := len(q.filter.operands)
+	for _, p := range paths {
+		q.In(p, values)
+	}
+
+	if len(paths) > 1 {
+		either := condition{op: or, operands: slices.Clone(q.filter.operands[first:])}
+		q.filter.operands = append(q.filter.operands[:first], either)
+	}
+}
+
 // Uses reports whether the query reads a property.
 func (q *Query) Uses(property string) bool {
 	return slices.ContainsFunc(q.paths, func(p Path) bool { return p[0] == property })

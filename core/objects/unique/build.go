@@ -18,7 +18,7 @@ const (
 	maxDuplicates = 20
 )
 
-// Work is an unfinished build, or the unfinished removal of its rows.
+// Work is an unfinished build, a review or the removal of its rows, or a search.
 type Work struct {
 	OrgID urn.ID `cbor:"1,keyasint,omitempty"`
 	Build uint64 `cbor:"2,keyasint"`
@@ -26,6 +26,12 @@ type Work struct {
 	ConstraintID urn.ID `cbor:"3,keyasint,omitempty"`
 	// Position is the key at which the last step ended, in hexadecimal.
 	Position string `cbor:"4,keyasint,omitempty"`
+
+	// Review is the revision whose objects a review walks, and Duplicates are some that it has found.
+	Review     uint64   `cbor:"5,keyasint,omitempty"`
+	Duplicates []urn.ID `cbor:"6,keyasint,omitempty"`
+	// Renamings is set for the search for the constraints that need a review. Build is then the revision of the change.
+	Renamings []Renaming `cbor:"7,keyasint,omitempty"`
 }
 
 var work = state.TableOn(workSpace, func(w *Work) []any { return []any{string(w.OrgID), w.Build} })
@@ -38,6 +44,8 @@ func (w *Work) position() key.Key {
 // begin starts a build. From here on, writes add their own values.
 func (c *Constraint) begin(tx *op.Tx, keyCheck string) {
 	c.Status, c.Build, c.KeyCheck = Building, tx.Revision(), keyCheck
+	c.Cause = ""
+	c.Duplicates = nil
 	work.Put(tx.Tx, &Work{OrgID: c.OrgID, Build: c.Build, ConstraintID: c.ID()})
 }
 
@@ -60,6 +68,8 @@ type BuildInput struct {
 	Items        []BuildItem `json:"items,omitempty" op:"max=500" doc:"the objects that have values"`
 	Unreadable   bool        `json:"unreadable,omitempty" doc:"the creator of the constraint could not read an object"`
 	KeyCheck     string      `json:"key_check,omitempty" doc:"restarts the build, because the cluster has this new key"`
+
+	Review uint64 `json:"review,omitempty" op:"schema=2,since=13" doc:"the revision at which a review of the rows began"`
 }
 
 // BuildItem is an object as it was when the build began.
@@ -73,6 +83,7 @@ type BuildItem struct {
 var Build = op.NewCommand(Ops, op.Spec[BuildInput, op.Nothing]{
 	Name:    "build",
 	Since:   feature.UniqueFields,
+	Schema:  2,
 	Summary: "Add existing objects to a unique constraint, or remove the rows of a former one.",
 	Access:  op.Internal("update"),
 	Example: BuildInput{Build: 1},
@@ -90,8 +101,12 @@ var Build = op.NewCommand(Ops, op.Spec[BuildInput, op.Nothing]{
 			c.save(tx, "update", &before)
 		}
 	case !ok || string(w.ConstraintID) != in.ConstraintID || w.Position != in.After:
+	case w.Renamings != nil:
+		w.search(tx)
 	case c == nil:
 		w.remove(tx)
+	case c.Status == Active:
+		c.correct(tx, w, &in)
 	default:
 		c.advance(tx, w, &in)
 	}
@@ -116,7 +131,11 @@ func (c *Constraint) advance(tx *op.Tx, w *Work, in *BuildInput) {
 		return
 	default:
 		c.Status = Active
-		work.Delete(tx.Tx, work.Key(string(w.OrgID), w.Build))
+		if w.Review != 0 {
+			c.planReview(tx)
+		} else {
+			work.Delete(tx.Tx, work.Key(string(w.OrgID), w.Build))
+		}
 		c.save(tx, ActionActivate, &before)
 		return
 	}
@@ -139,12 +158,22 @@ func (c *Constraint) add(tx *op.Tx, item BuildItem) {
 	if _, adopted := byHolder.Find(tx, c.Build, h.ID); adopted { // an adoption changes the range, but not the version
 		return
 	}
-	if other := c.take(tx, h.ID, item.Digest, true); other != "" && len(c.Duplicates) < maxDuplicates-1 {
-		if !slices.Contains(c.Duplicates, other) {
-			c.Duplicates = append(c.Duplicates, other)
-		}
-		c.Duplicates = append(c.Duplicates, h.ID)
+	if other := c.take(tx, h.ID, item.Digest, true); other != "" {
+		c.Duplicates = withDuplicates(c.Duplicates, other, h.ID)
 	}
+}
+
+// withDuplicates adds the holder of some values and another object that has them, if there is room.
+func withDuplicates(ids []urn.ID, holder, other urn.ID) []urn.ID {
+	if len(ids) >= maxDuplicates-1 {
+		return ids
+	}
+
+	if !slices.Contains(ids, holder) {
+		ids = append(ids, holder)
+	}
+
+	return append(ids, other)
 }
 
 // remove deletes a batch of rows. The position keeps the next step from reading their deletions again.

@@ -60,7 +60,7 @@ type Constraint struct {
 	Per        string     `cbor:"5,keyasint" json:"per" doc:"the range within which the values are unique: creator, organization or cluster"`
 	IgnoreCase bool       `cbor:"6,keyasint,omitempty" json:"ignore_case" doc:"whether texts that differ only in case are equal"`
 	Status     string     `cbor:"7,keyasint" json:"status" doc:"building while existing objects are added, then active or failed; a failed constraint refuses nothing"`
-	Cause      string     `cbor:"8,keyasint,omitempty" json:"cause,omitempty" doc:"why it failed: duplicate if objects have equal values, or unreadable if its creator cannot read an existing object"`
+	Cause      string     `cbor:"8,keyasint,omitempty" json:"cause,omitempty" doc:"why it failed: duplicate if objects have equal values, or unreadable if its creator cannot read an existing object; an active one has duplicate if a rename has made values equal"`
 	CreatedAt  state.Time `cbor:"9,keyasint" json:"created_at" doc:"time at which it was created"`
 	CreatedBy  urn.ID     `cbor:"10,keyasint" json:"created_by" doc:"the principal that created it"`
 	// Revision is the revision of its creation, at which the rights of its creator count.

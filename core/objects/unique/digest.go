@@ -12,6 +12,9 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/search"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/registry/contract"
+	"github.com/weir-store/weir/core/rename"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -30,15 +33,18 @@ func (c *Constraint) rangeOf(h *objects.Header) urn.ID {
 }
 
 // values returns an encoding of the values in content that is equal for equal values; nil if a path has no single value.
-func (c *Constraint) values(content op.JSON) []byte {
+func (c *Constraint) values(v state.View, content op.JSON) []byte {
 	data, _ := canon.Parse(content) // stored content is valid
-	return c.valuesIn(data)
+	return c.valuesIn(contract.RenamedFields(v, c.Type), data)
 }
 
 // valuesIn is values for parsed content.
-func (c *Constraint) valuesIn(data canon.Value) (b []byte) {
+func (c *Constraint) valuesIn(renamed rename.Fields, data canon.Value) (b []byte) {
 	for _, names := range c.Members {
 		v := append(search.Path{search.Data}, names...).Lookup(data)
+		if renamed.Aliases(names) != nil {
+			v = search.ValueOf(renamed.Lookup(data, names))
+		}
 		if !v.Scalar() {
 			return nil
 		}
@@ -48,8 +54,8 @@ func (c *Constraint) valuesIn(data canon.Value) (b []byte) {
 }
 
 // digest returns the digest of content in the range of an object. It must not run when the log is applied.
-func (c *Constraint) digest(keys op.Sealer, h *objects.Header, content op.JSON) (digest, error) {
-	d, err := c.valuesDigest(keys, c.values(content))
+func (c *Constraint) digest(v *op.View, h *objects.Header, content op.JSON) (digest, error) {
+	d, err := c.valuesDigest(v.Sealer, c.values(v.Now, content))
 	return d.in(c.rangeOf(h)), err
 }
 
@@ -72,13 +78,18 @@ func (d digest) in(within urn.ID) digest {
 
 // ask returns digest to a command, from its basis. The question omits the range, which may be an organization that the command creates.
 func (c *Constraint) ask(tx *op.Tx, change *objects.Mutation) (d digest, err error) {
-	question := change.Subject().Question("unique", strconv.FormatUint(c.Build, 10))
-	answer, err := tx.Ask(question, func(r *op.Rehearsal) ([]byte, error) {
+	about := []string{"unique", strconv.FormatUint(c.Build, 10)}
+	renamed := contract.RenamedFields(tx, c.Type)
+	for _, field := range renamed {
+		about = append(about, field.Key())
+	}
+
+	answer, err := tx.Ask(change.Subject().Question(about...), func(r *op.Rehearsal) ([]byte, error) {
 		data, err := change.Parse(r)
 		if err != nil {
 			return nil, err
 		}
-		d, err := c.valuesDigest(r.View.Sealer, c.valuesIn(data))
+		d, err := c.valuesDigest(r.View.Sealer, c.valuesIn(renamed, data))
 		return d[:], err
 	})
 	copy(d[:], answer)

@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/registry/contract"
 	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
@@ -165,7 +166,7 @@ func Holder(tx *op.Tx, name, typ string, org, creator urn.ID, data op.Text) (urn
 func Values(v state.View, name, typ string, org urn.ID, data canon.Value) []byte {
 	for _, c := range applying(v, typ, org) {
 		if c.Name == name && c.Status == Active {
-			return c.valuesIn(data)
+			return c.valuesIn(contract.RenamedFields(v, typ), data)
 		}
 	}
 	return nil

@@ -176,7 +176,7 @@ const maxRemovals = 16
 func removals(v state.View, org urn.ID) (n int) {
 	for w := range work.Under(v, string(org)) {
 		state.Charge(v, state.RecordWork/2)
-		if w.ConstraintID == "" {
+		if w.ConstraintID == "" && w.Renamings == nil {
 			n++
 		}
 	}
@@ -202,6 +202,7 @@ var List = op.NewQuery(Ops, op.Spec[TypeInput, Listed]{
 	items := []Info{}
 	for _, owner := range slices.Compact([]urn.ID{contract.OrgOfCall(v), ""}) {
 		for c := range listed.Under(v, string(owner), in.Type) {
+			c = c.listedAs(v)
 			isHidden := func(id urn.ID) bool { return !c.shows(v, id) }
 			info := Info{Constraint: *c, ObjectIDs: slices.DeleteFunc(slices.Clone(c.Duplicates), isHidden)}
 			for _, id := range info.ObjectIDs { // the caller learns that their values are equal

@@ -1,6 +1,7 @@
 package unique
 
 import (
+	"cmp"
 	"encoding/hex"
 	"math"
 	"slices"
@@ -49,7 +50,12 @@ func (w *Work) Plan(v *op.View) (in BuildInput, err error) {
 	if !ok {
 		return in, nil
 	}
-	v.AtRevision(c.Build, func(began state.View) {
+
+	if c.Status == Active {
+		in.Review = w.Review
+	}
+
+	v.AtRevision(cmp.Or(in.Review, c.Build), func(began state.View) {
 		v.AtRevision(c.Revision, func(created state.View) {
 			err = (&planner{c: c, v: v, began: began, created: created}).plan(w, &in)
 		})
@@ -69,7 +75,7 @@ type planner struct {
 func (p *planner) plan(w *Work, in *BuildInput) error {
 	for position, h := range objects.OfType(p.began, p.c.Type, p.c.OrgID, w.position()) {
 		if h != nil && !h.IsImport() && h.HomeID == "" {
-			if p.c.OrgID != "" && p.private(h.ID) {
+			if in.Review == 0 && p.c.OrgID != "" && p.private(h.ID) {
 				in.Items, in.Unreadable = nil, true
 				return nil
 			}
@@ -91,9 +97,12 @@ func (p *planner) add(h *objects.Header, in *BuildInput) error {
 	if h.Lifecycle != objects.Active {
 		return nil
 	}
+	if in.Review != 0 {
+		return p.review(h, in)
+	}
 	content := contentOf(p.v, h)
 	p.work += len(content) >> 11
-	d, err := p.c.digest(p.v.Sealer, h, content)
+	d, err := p.c.digest(p.v, h, content)
 	if d != (digest{}) {
 		in.Items = append(in.Items, BuildItem{h.ID, h.Version, d})
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -16,19 +17,25 @@ func Verify(v *op.View, object urn.ID) (problems []string) {
 		return nil
 	}
 	for _, c := range applying(v.Now, h.Type, h.OrgID) {
-		var stored, want digest
-		if x, ok := byHolder.Find(v.Now, c.Build, h.ID); ok {
-			stored = x.Digest
-		}
-		if h.Lifecycle == objects.Active && !h.IsImport() && h.HomeID == "" {
-			if v.Sealer == nil || c.Status == Building && stored == want {
-				continue
-			}
-			want, _ = c.digest(v.Sealer, h, contentOf(v, h)) // an error shows as a difference
-		}
-		if stored != want {
+		if c.differsFromRow(v, h) && !c.awaitsReview(v.Now) {
 			problems = append(problems, fmt.Sprintf("its values differ from its row under the unique constraint %s", c.ID()))
 		}
 	}
 	return problems
+}
+
+// differsFromRow is Verify for one constraint.
+func (c *Constraint) differsFromRow(v *op.View, h *objects.Header) bool {
+	var want digest
+
+	stored := state.OrZero(byHolder.Find(v.Now, c.Build, h.ID)).Digest
+	if h.Lifecycle == objects.Active && !h.IsImport() && h.HomeID == "" {
+		if v.Sealer == nil || (c.Status == Building && stored == want) {
+			return false
+		}
+
+		want, _ = c.digest(v, h, contentOf(v, h)) // an error shows as a difference
+	}
+
+	return stored != want
 }

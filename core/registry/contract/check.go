@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/optional"
+	"github.com/weir-store/weir/core/rename"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -56,7 +57,7 @@ var Check = op.NewQuery(Ops, op.Spec[CheckInput, CheckPage]{
 	Example: CheckInput{Trial: Trial{Type: example.Type}},
 	Result:  CheckPage{Checked: 12, Items: []FailingObject{{sample.Object, 1, exampleErrors}}, Revision: 42},
 	Cost:    listsPerPage,
-	Schema:  2,
+	Schema:  3,
 	Options: []op.Option{op.ManyNames},
 	Needs:   Needs,
 }, func(v *op.View, in CheckInput) (page CheckPage, err error) {
@@ -89,6 +90,9 @@ func (in *CheckInput) page(v *op.View, list objects.ListInput) (CheckPage, error
 	}
 	c := checker{view: v, schemas: schemas, budget: Budget{Turn: op.TurnOf(v)}, page: CheckPage{Items: []FailingObject{}, Revision: v.Revision()}}
 	c.references = len(in.Schema) == 0
+	if c.renamed, f = in.renamedFields(v); f != nil {
+		return CheckPage{}, f
+	}
 	for range listsPerPage {
 		out, err := objects.List.Answer(v, list)
 		if err != nil {
@@ -124,6 +128,8 @@ type checker struct {
 	size int
 	// references reports whether the stored contracts are checked, and so their references too.
 	references bool
+	// renamed are the fields whose paths must not have different values.
+	renamed rename.Fields
 	// reported has the hidden paths and the references for which the page has a finding.
 	reported []string
 }
@@ -137,6 +143,10 @@ func (c *checker) check(o *objects.Object) {
 	c.budget.Spend(len(o.Data) / 2) // reading and parsing
 	if f != nil {
 		errors = []fault.Item{{Pointer: "/data", Code: string(f.Code), Detail: f.Detail}}
+	}
+	if c.renamed != nil {
+		c.budget.Spend(len(o.Data) / 2)
+		errors = withConflicts(errors, c.renamed, o.Data, c.view.Mask(o.ID))
 	}
 	if c.references {
 		errors = append(errors, c.checkReferences(o, MaxErrors-len(errors))...)

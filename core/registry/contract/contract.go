@@ -8,6 +8,7 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/rename"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -52,6 +53,8 @@ type Contract struct {
 	// Digest is the SHA-256 of Schema, by which nodes find its compiled form.
 	Digest  [sha256.Size]byte `cbor:"8,keyasint" json:"-"`
 	Warning string            `cbor:"-" json:"warning,omitempty" doc:"in the reply of contract.set: a likely mistake"`
+
+	RemovedRenames map[string]string `cbor:"-" json:"removed_renames,omitempty" doc:"in the reply of contract.set: the entries of renamed that the call has removed, which widens access"`
 	op.Examined
 }
 
@@ -70,6 +73,10 @@ type Content struct {
 	Defaults bool     `cbor:"19,keyasint,omitempty" json:"defaults,omitempty" doc:"true if a create fills absent fields from the keyword default; absent otherwise"`
 	Label    []string `cbor:"20,keyasint,omitempty" json:"label,omitempty" doc:"the paths of the fields by which tables, pickers and diffs show an object"`
 	ModelKey string   `cbor:"21,keyasint,omitempty" json:"model_key,omitempty" doc:"the key of the contract in the model of an application; absent if it has none"`
+
+	Renamed map[string]string `cbor:"18,keyasint,omitempty" json:"renamed,omitempty" doc:"the new path of each renamed field, by its old path; guards cover both"`
+	// RenamedFields are the fields that Renamed describes.
+	RenamedFields rename.Fields `cbor:"28,keyasint,omitempty" json:"-"`
 }
 
 // Columns implements op.Tabular.

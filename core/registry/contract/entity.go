@@ -40,9 +40,18 @@ func revert(tx *op.Tx, now, was *Contract) error {
 	if was != nil {
 		content = was.Content
 	}
+
+	if reflect.DeepEqual(content, now.Content) {
+		return unchanged
+	}
+
+	if err := now.keepRenamed(&content); err != nil {
+		return err
+	}
+
 	switch {
 	case reflect.DeepEqual(content, now.Content):
-		return unchanged
+		return keepsEntries
 	case now.OrgID != "" && tenancy.CheckAllOpen(tx, now.OrgID) != nil:
 		return fault.New(fault.PreconditionFailed, "%s", notOpen)
 	case content.Status == Active && now.Status != Active && isFull(tx, now.OrgID):

@@ -6,6 +6,7 @@ import (
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/rename"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -16,6 +17,8 @@ type Wiring struct {
 	Findings func(v *op.View, c *Contract) []op.GuardFinding
 	// IsUncovered reports whether the caller can see an ID in the data of an object to which on_delete does not apply.
 	IsUncovered func(v *op.View, h *objects.Header, data canon.Value, d *Declared) bool
+	// Renamed is called when a version has changed the paths of some fields. It gets them as they were and as they are.
+	Renamed func(tx *op.Tx, typ string, changed rename.Fields)
 }
 
 // examinedBytes is the part of pageBytes that the findings of one contract take, since they read further rows.

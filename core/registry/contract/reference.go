@@ -12,6 +12,7 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/search"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/rename"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
@@ -46,13 +47,15 @@ type ObjectReference struct {
 type Declared struct {
 	ContractID urn.ID
 	ObjectReference
+	// Aliases are the other paths of its field, if that was renamed.
+	Aliases []rename.Path
 }
 
 // ReferencesOf returns the references of the objects of a type in an organization, which may be empty.
 func ReferencesOf(v state.View, typ string, org urn.ID) (all []Declared) {
 	for _, c := range Applying(v, typ, org) {
 		for _, r := range c.References {
-			all = append(all, Declared{c.ID, r})
+			all = append(all, c.Declare(v, r))
 		}
 	}
 	return all

@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/rename"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
@@ -34,6 +35,8 @@ type SetInput struct {
 	Defaults *bool            `json:"defaults,omitempty" op:"schema=5,since=13" doc:"true makes a create fill absent fields from the keyword default; absent keeps the setting"`
 	Label    []string         `json:"label,omitzero" op:"max=8,schema=5,since=13,words,clear=remove the label" doc:"the paths of the fields by which tables, pickers and diffs show an object, such as data.name; absent keeps them, and an empty list removes them"`
 	ModelKey op.Patch[string] `json:"model_key,omitzero" op:"max=400,schema=5,since=13" doc:"a key that assigns a contract of the cluster to the model of an application, such as crm/contact; absent keeps it, and null or an empty text removes it"`
+
+	Renamed map[string]string `json:"renamed,omitzero" op:"schema=5,since=13" doc:"up to 64 renamed fields, from the old path to the new one, as in {\"data.phone\":\"data.mobile\"}; guards then cover both; only for the cluster; absent keeps the entries, and an empty object removes them"`
 
 	op.Strictness
 }
@@ -142,6 +145,10 @@ func set(tx *op.Tx, in SetInput) (Contract, error) {
 		return Contract{}, err
 	}
 
+	if f := c.setRenamed(in, &content); f != nil {
+		return Contract{}, f
+	}
+
 	if err := c.checkCascades(tx, content); err != nil {
 		return Contract{}, err
 	}
@@ -153,6 +160,7 @@ func set(tx *op.Tx, in SetInput) (Contract, error) {
 
 	tx.SetReason(in.Reason)
 	out := c.change(tx, action, content.withEdition(edition))
+	out.RemovedRenames = LostEntries(c.Renamed, out.RenamedFields)
 	out.Warning = c.warnOfTargets(tx, in.References)
 	return out, nil
 }
@@ -219,6 +227,9 @@ func (c *Contract) appendVersion(tx *op.Tx, content Content) *Contract {
 	next.Version, next.UpdatedAt, next.UpdatedBy = c.Version+1, tx.Time(), tx.Caller.ID
 	contracts.Put(tx.Tx, &next)
 	versions.Insert(tx.Tx, &next)
+	if changed := rename.Changed(c.RenamedFields, next.RenamedFields); changed != nil {
+		state.Wired[Wiring](tx).Renamed(tx, c.Type, changed)
+	}
 	return &next
 }
 

@@ -18,6 +18,8 @@ type Trial struct {
 	Schema  op.Value `json:"schema,omitempty" op:"max=256KiB" doc:"a JSON Schema to use instead of the stored contracts"`
 	Formats string   `json:"formats,omitempty" op:"enum=assert|annotate" doc:"whether the keyword format is checked; by default as in the stored contract, or assert"`
 	Edition uint64   `json:"edition,omitempty" op:"min=1,max=2" doc:"the rules by which the schemas are read; by default as in the stored contract, and for another schema the newest"`
+
+	Renamed map[string]string `json:"renamed,omitzero" op:"schema=3" doc:"entries of renamed to use instead of the stored ones"`
 }
 
 // schemas returns the schema of the input, or else the stored schemas of the cluster and of the call's organization.
@@ -113,7 +115,7 @@ var Validate = op.NewQuery(Ops, op.Spec[ValidateInput, Validation]{
 	Example: ValidateInput{Trial{Type: example.Type}, op.Value(`{"total":"12"}`)},
 	Result:  Validation{Errors: exampleErrors},
 	Cost:    5,
-	Schema:  2,
+	Schema:  3,
 	Options: []op.Option{op.ManyNames},
 	Needs:   Needs,
 }, func(v *op.View, in ValidateInput) (Validation, error) {
@@ -121,9 +123,14 @@ var Validate = op.NewQuery(Ops, op.Spec[ValidateInput, Validation]{
 	if f != nil {
 		return Validation{}, f
 	}
+	renamed, f := in.renamedFields(v)
+	if f != nil {
+		return Validation{}, f
+	}
 	errors, f := violations(op.UseIn[Validator](v), schemas, in.Data, &Budget{Turn: op.TurnOf(v)})
 	if f != nil {
 		return Validation{}, f
 	}
+	errors = withConflicts(errors, renamed, in.Data, nil)
 	return Validation{Valid: len(errors) == 0, Errors: shown(errors)}, nil
 })

@@ -1,7 +1,6 @@
 package redaction
 
 import (
-	"bytes"
 	"slices"
 	"strings"
 
@@ -92,7 +91,7 @@ func (c *comparison) add(names []string) *comparison {
 
 // compare compares two values at the position, and below it. A missing one is nil.
 func (c *comparison) compare(before, after *canon.Value) {
-	if c.isEnd && (before == nil || after == nil || !sameValue(*before, *after)) {
+	if c.isEnd && (before == nil || after == nil || !before.Equivalent(*after)) {
 		c.differs = true
 		c.elementsDiffer = c.elementsDiffer || !isEmpty(before) || !isEmpty(after)
 	}
@@ -140,13 +139,3 @@ func memberOf(v canon.Value, name string) *canon.Value {
 }
 
 func isEmpty(v *canon.Value) bool { return v == nil || v.Kind == canon.Array && len(v.Elems) == 0 }
-
-// sameValue reports whether two values are equal. Clients that send back what they have read often write 1.0 as 1.
-func sameValue(a, b canon.Value) bool {
-	if a.Kind == canon.Number && b.Kind == canon.Number {
-		return a.Text == b.Text || bytes.Equal(canon.AppendNumberKey(nil, a.Text), canon.AppendNumberKey(nil, b.Text))
-	}
-	sameMember := func(a, b canon.Member) bool { return a.Name == b.Name && sameValue(a.Value, b.Value) }
-	return a.Kind == b.Kind && a.Bool == b.Bool && a.Text == b.Text &&
-		slices.EqualFunc(a.Elems, b.Elems, sameValue) && slices.EqualFunc(a.Members, b.Members, sameMember)
-}

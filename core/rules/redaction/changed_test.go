@@ -83,7 +83,8 @@ func TestNumbersAreEqualLikeFractions(t *testing.T) {
 	for range 20000 {
 		a, first := number()
 		b, second := number()
-		if got := sameValue(canon.Value{Kind: canon.Number, Text: a}, canon.Value{Kind: canon.Number, Text: b}); got != (first.Cmp(second) == 0) {
+		number := canon.Value{Kind: canon.Number, Text: a}
+		if got := number.Equivalent(canon.Value{Kind: canon.Number, Text: b}); got != (first.Cmp(second) == 0) {
 			t.Fatalf("%s and %s are equal: %t", a, b, got)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weir-store/weir/core/rename"
 	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -24,6 +25,8 @@ type Ways struct {
 	// Partial reports that Select has left out ways.
 	Partial bool
 	rules   [][]Rule
+	// renamed is set by Across.
+	renamed rename.Fields
 }
 
 // maxCost limits the work of Combine for several ways, of which a reader can have thousands. The nine masks that one patch can need fit into
@@ -61,7 +64,9 @@ func Select(all ...[]Rule) (kept Ways) {
 }
 
 // Combine returns the mask that hides the paths that all ways hide.
-func (w Ways) Combine() *Mask { return w.combine(withReadings) }
+func (w Ways) Combine() *Mask {
+	return w.combine(func(rules []Rule) []Rule { return withReadings(w.withRenamed(rules)) })
+}
 
 // CombineLiterally is Combine for commands below feature level 13.
 func (w Ways) CombineLiterally() *Mask { return w.combine(func(rules []Rule) []Rule { return rules }) }
@@ -120,6 +125,7 @@ func strictest(rules []Rule) (fields []Field) {
 		return cmp.Or(
 			strings.Compare(a.Path, b.Path), cmp.Compare(b.Strategy, a.Strategy), cmp.Compare(a.rule.ID, b.rule.ID),
 			cmp.Compare(a.Visible, b.Visible), strings.Compare(a.written, b.written), // two spellings in one rule
+			strings.Compare(a.Replacement, b.Replacement), strings.Compare(a.MaskChar, b.MaskChar), // two names
 		)
 	})
 	var winner candidate
