@@ -21,6 +21,7 @@ import (
 // runItems runs the items in order in one transaction. An item may refer to the outputs of earlier ones.
 func (e *execution) runItems() error {
 	e.outcome.Outputs = make([][]byte, 0, len(e.command.Items))
+	e.references = op.Resolver{}
 	for i := range e.command.Items {
 		err := e.runCharged(i)
 		if e.tx.Masks.Exceeded() {
@@ -105,7 +106,7 @@ func (e *execution) decode(o *op.Operation, item *entry.Item) (any, error) {
 	if f != nil {
 		return nil, fmt.Errorf("the logged input of %s is damaged: %w", item.Op, f)
 	}
-	if v, f = op.Resolve(o, v, e.outcome.Outputs, e.tx.Head().Format); f != nil {
+	if v, f = e.references.Resolve(o, v, e.outcome.Outputs, e.tx.Head().Format); f != nil {
 		return nil, refusal(f)
 	}
 	in, f := op.LoadAt(o, v, e.tx.Head().Format)

@@ -62,6 +62,8 @@ type execution struct {
 	command *entry.Command
 	tx      *op.Tx
 	outcome entry.Outcome
+	// references finds the values of $result in the outputs of the outcome.
+	references op.Resolver
 }
 
 // begin starts the transaction, without a caller.

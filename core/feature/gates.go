@@ -506,6 +506,9 @@ const (
 	ImportDeletion Gate = 13
 	// ModelKeys adds the field model_key to scopes, rules, roles and contracts. At earlier levels, it is refused.
 	ModelKeys Gate = 13
+	// NestedResults lets $result stand for each ID of an input. At earlier levels, it works only for plain IDs at the
+	// top level.
+	NestedResults Gate = 13
 	// OrgOutranksAuthors lets the owners of an organization end the rules of its objects, and exempts their deletions and
 	// rollbacks from them. At earlier levels, such a rule can stop the owners, and can hide a protected field.
 	OrgOutranksAuthors Gate = 13

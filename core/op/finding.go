@@ -123,7 +123,7 @@ func (c *Catalog) MeetsPrecondition(o *Operation, call Applied) bool {
 	}
 
 	var f *fault.Fault
-	call.Input, f = Resolve(o, call.Input, call.Earlier, feature.WorkBudget.Level()) // it parses the least
+	call.Input, f = Resolve(o, call.Input, call.Earlier, feature.NestedResults.Level()) // it parses the least
 
 	return f != nil || e.possible(call)
 }

@@ -3,8 +3,8 @@ package op
 import (
 	"bytes"
 	"reflect"
+	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
@@ -13,32 +13,73 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
-// reference parses {"$result": [k, "name"]}, which refers to a member of the output of the k-th
-// operation in the same batch.
-func reference(v canon.Value) (k int, name string, ok bool) {
+// result is the target of a reference: a member of the output of an operation in the same batch.
+type result struct {
+	index int
+	name  string
+}
+
+// reference parses {"$result": [k, "name"]}.
+func reference(v canon.Value) (to result, ok bool) {
 	if v.Kind != canon.Object || len(v.Members) != 1 || v.Members[0].Name != "$result" {
-		return 0, "", false
+		return to, false
 	}
 	pair := v.Members[0].Value
 	if pair.Kind != canon.Array || len(pair.Elems) != 2 || pair.Elems[0].Kind != canon.Number || pair.Elems[1].Kind != canon.String {
-		return 0, "", false
+		return to, false
 	}
 	n, whole := whole(pair.Elems[0].Text)
-	return int(n), pair.Elems[1].Text, whole
+	return result{int(n), pair.Elems[1].Text}, whole
 }
 
-// Resolve replaces references by values from the outputs of earlier operations in the batch. Only a
-// top-level member with an id can be a reference; elsewhere the same JSON is ordinary data.
+// checkPrecedes returns a fault unless the operation of the result is before a position in the batch.
+func (r result) checkPrecedes(position int, at place) *fault.Fault {
+	if r.index < 0 || r.index >= position {
+		return badReference(at.pointer, "names operation "+strconv.Itoa(r.index)+", which does not precede this one")
+	}
+
+	return nil
+}
+
+// Resolve replaces references by values from the outputs of earlier operations in the batch. Only an
+// ID can be a reference; elsewhere the same JSON is ordinary data.
 func Resolve(o *Operation, in canon.Value, earlier [][]byte, level uint64) (canon.Value, *fault.Fault) {
-	return substitute(o, in, func(k int, name string, at string) (canon.Value, *fault.Fault) {
-		if k < 0 || k >= len(earlier) {
-			return canon.Value{}, badReference(at, "names operation "+strconv.Itoa(k)+", which does not precede this one")
+	return new(Resolver).Resolve(o, in, earlier, level)
+}
+
+// Resolver resolves the references of one batch. It searches an output once for each name, since a
+// batch can have thousands of references to large outputs.
+type Resolver struct{ found map[result]canon.Value }
+
+// Resolve is the function Resolve for the next operation of the batch.
+func (r *Resolver) Resolve(o *Operation, in canon.Value, earlier [][]byte, level uint64) (canon.Value, *fault.Fault) {
+	nested := len(earlier) > 0 && feature.NestedResults.EnabledAt(level)
+	if !nested && !slices.ContainsFunc(in.Members, func(m canon.Member) bool { return isReference(m.Value) }) {
+		return in, nil
+	}
+
+	return substitute(o, in, nested, func(to result, at place) (canon.Value, *fault.Fault) {
+		if f := to.checkPrecedes(len(earlier), at); f != nil {
+			return canon.Value{}, f
 		}
-		v, f := outputMember(earlier[k], name, level)
-		if f == nil && v.Kind != canon.String {
-			return canon.Value{}, badReference(at, "does not name a string in that operation's output")
+
+		if v, ok := r.found[to]; ok {
+			return v, nil
 		}
-		return v, f
+
+		v, f := outputMember(earlier[to.index], to.name, level)
+		if f != nil {
+			return v, f
+		}
+		if v.Kind != canon.String {
+			return canon.Value{}, badReference(at.pointer, "does not name a string in that operation's output")
+		}
+
+		if r.found == nil {
+			r.found = map[result]canon.Value{}
+		}
+		r.found[to] = v
+		return v, nil
 	})
 }
 
@@ -60,63 +101,26 @@ func outputMember(output []byte, name string, level uint64) (canon.Value, *fault
 // CheckReferences checks the form and position of references in an input and replaces them by
 // placeholder ids, so that the gateway can validate the input before the batch runs.
 func CheckReferences(o *Operation, in canon.Value, position int) (canon.Value, *fault.Fault) {
-	return substitute(o, in, func(k int, _ string, at string) (canon.Value, *fault.Fault) {
-		if k < 0 || k >= position {
-			return canon.Value{}, badReference(at, "names operation "+strconv.Itoa(k)+", which does not precede this one")
-		}
-		f, _ := o.Input.Field(at[1:])
-		return canon.Value{Kind: canon.String, Text: placeholderID(f)}, nil
+	var ids placeholders
+
+	return substitute(o, in, true, func(to result, at place) (canon.Value, *fault.Fault) {
+		return ids.of(to, at), to.checkPrecedes(position, at)
 	})
 }
 
-// placeholderID returns a well-formed id that does not exist. A field without prefixes accepts the
-// digits alone.
-func placeholderID(f *Field) string {
-	switch {
-	case len(f.Prefixes) == 0:
-		return placeholderDigits
-	case f.Prefixes[0] == "principal":
-		return "usr_" + placeholderDigits
-	}
-	return f.Prefixes[0] + "_" + placeholderDigits
+// HasNestedReference reports whether an input has a reference that needs feature.NestedResults.
+func HasNestedReference(o *Operation, in canon.Value) (found bool) {
+	_, _ = substitute(o, in, true, func(_ result, at place) (canon.Value, *fault.Fault) { // it returns no fault
+		found = found || at.nested
+		return canon.Value{}, nil
+	})
+
+	return found
 }
-
-const placeholderDigits = "00000000000070008000000000000000"
-
-// IsPlaceholder reports whether CheckReferences has put an id in the place of a reference.
-func IsPlaceholder(id urn.ID) bool { return strings.HasSuffix(string(id), placeholderDigits) }
 
 func badReference(at, why string) *fault.Fault {
 	return fault.New(fault.ValidationFailed, "a $result reference %s", why).
 		At(fault.Item{Pointer: at, Code: "bad-reference", Detail: why})
-}
-
-func substitute(o *Operation, in canon.Value, find func(k int, name, at string) (canon.Value, *fault.Fault)) (canon.Value, *fault.Fault) {
-	if in.Kind != canon.Object {
-		return in, nil
-	}
-	out := in
-	copied := false
-	for i, m := range in.Members {
-		k, name, ok := reference(m.Value)
-		if !ok {
-			continue
-		}
-		f, known := o.Input.Field(m.Name)
-		if !known || f.typ != idType {
-			continue
-		}
-		v, bad := find(k, name, "/"+m.Name)
-		if bad != nil {
-			return in, bad
-		}
-		if !copied {
-			out.Members = append([]canon.Member(nil), in.Members...)
-			copied = true
-		}
-		out.Members[i].Value = v
-	}
-	return out, nil
 }
 
 // Load decodes an input from the log. It contains prepared fields and no secret ones.

@@ -157,6 +157,10 @@ type Field struct {
 	Enum []string
 	// Prefixes lists the allowed id prefixes; "principal" accepts every form of principal id.
 	Prefixes []string
+	// TakesID is set for a text that can be an ID, and ScopeMembers names the members of JSON that have IDs of
+	// scopes. Like an ID, they can refer to an earlier result of a batch.
+	TakesID      bool
+	ScopeMembers []string
 	// Earlier replaces Prefixes or Enum below the feature level Widened, since a node may then run a binary that rejects the other kinds.
 	// EarlierMax replaces the Max of JSON in the same way.
 	Earlier    []string
@@ -343,6 +347,7 @@ var flagOptions = map[string]func(*Field){
 	"content":  func(f *Field) { f.Content = true },
 	"ordered":  func(f *Field) { f.Ordered = true },
 	"perpage":  func(f *Field) { f.PerPage = true },
+	"takesid":  func(f *Field) { f.TakesID = true },
 	"included": func(*Field) {}, // see memberShape
 	"denied":   func(*Field) {}, // see isNeverDenied
 
@@ -358,9 +363,9 @@ var flagOptions = map[string]func(*Field){
 // options parses the op tag: required, path, query, header=Name, whole, prepared, secret, personal, unlogged, content,
 // ordered, compared[=entity], segment, filter, blank, perpage, included, min=n, max=n[KiB], schema=n, since=n,
 // only=verb, enum=a|b (enum=permission lists all permissions), id=prefix|prefix, below=level:a|b (prefixes or enum) or
-// below=level:nKiB. The options for Hints are words, clear=help, past, selects, verbatim, on, default=text,
-// pairs=number|item, completes=kind, suggest=a|b, brief=member, identifies, rows, title=heading, show=a|b and
-// section=member.
+// below=level:nKiB, takesid, scopes=a|b. The options for Hints are words, clear=help, past, selects, verbatim, on,
+// default=text, pairs=number|item, completes=kind, suggest=a|b, brief=member, identifies, rows, title=heading,
+// show=a|b and section=member.
 func (f *Field) options(tag string) {
 	for o := range strings.SplitSeq(tag, ",") {
 		word, value, _ := strings.Cut(o, "=")
@@ -390,6 +395,8 @@ func (f *Field) options(tag string) {
 			}
 		case "id":
 			f.Prefixes = strings.Split(value, "|")
+		case "scopes":
+			f.ScopeMembers = strings.Split(value, "|")
 		case "below":
 			level, earlier, _ := strings.Cut(value, ":")
 			f.Widened = uint64(size(level))

@@ -1,6 +1,7 @@
 package op
 
 import (
+	"bytes"
 	"reflect"
 	"slices"
 	"strings"
@@ -126,6 +127,7 @@ func PathValues(o *Operation, in canon.Value) canon.Value {
 func Logged(o *Operation, in canon.Value, prepared any) (canon.Value, error) {
 	out := choose(o, in, func(f *Field) bool { return !f.Secret && !f.Unlogged })
 	v := reflect.ValueOf(prepared)
+	hasPlaceholders := false
 	for _, f := range o.Input.Fields {
 		if given, ok := out.Get(f.Name); !f.Prepared && (!ok || !normalizes(o, f, given, v.FieldByIndex(f.index))) {
 			continue
@@ -141,6 +143,11 @@ func Logged(o *Operation, in canon.Value, prepared any) (canon.Value, error) {
 		if f.Schema == 0 || value.Kind != canon.Null {
 			out = out.With(f.Name, value)
 		}
+		hasPlaceholders = hasPlaceholders || bytes.Contains(raw, []byte(placeholderEnd))
+	}
+
+	if hasPlaceholders {
+		out = withReferences(o, in, out)
 	}
 
 	return out, nil
@@ -154,8 +161,7 @@ func normalizes(o *Operation, f *Field, given canon.Value, decoded reflect.Value
 	if given.Kind == canon.String && decoded.Kind() == reflect.String {
 		return decoded.String() != given.Text
 	}
-	_, _, refers := reference(given)
-	return !refers
+	return !isReference(given)
 }
 
 // compares reports whether the field, or a part of it, is normalized before it is logged, like

@@ -12,14 +12,14 @@ import (
 type BindInput struct {
 	ID         urn.ID `json:"id" op:"path,id=rul" doc:"the rule ID"`
 	TargetType string `json:"target_type" op:"required,enum=scope|principal|object_type|object|environment|connector" doc:"the type of the target: access through a scope, actions of a principal, objects of a type, a single object, the objects in an environment, or requests that name an environment or a connector"`
-	TargetID   string `json:"target_id" op:"required,compared=object_type,min=1,max=128" doc:"the ID of the target; for object_type, the type"`
+	TargetID   string `json:"target_id" op:"required,compared=object_type,takesid,min=1,max=128" doc:"the ID of the target; for object_type, the type"`
 	op.Strictness
 }
 
 // Target is a target of a rule.
 type Target struct {
 	TargetType string `json:"target_type" op:"required,enum=scope|principal|object_type|object|environment|connector" doc:"the type of the target, as in rule.bind"`
-	TargetID   string `json:"target_id" op:"required,compared=object_type,min=1,max=128" doc:"the ID of the target; for object_type, the type"`
+	TargetID   string `json:"target_id" op:"required,compared=object_type,takesid,min=1,max=128" doc:"the ID of the target; for object_type, the type"`
 }
 
 func (t Target) target() target { return target{t.TargetType, t.TargetID} }

@@ -10,7 +10,7 @@ import (
 type UnbindInput struct {
 	ID         urn.ID `json:"id" op:"path,id=rul" doc:"the rule ID"`
 	TargetType string `json:"target_type" op:"required,query,enum=scope|principal|object_type|object|environment|connector" doc:"the type of the target"`
-	TargetID   string `json:"target_id" op:"required,query,compared=object_type,min=1,max=128" doc:"the ID of the target"`
+	TargetID   string `json:"target_id" op:"required,query,compared=object_type,takesid,min=1,max=128" doc:"the ID of the target"`
 }
 
 // Unbind removes a rule from a target. If it is not bound, nothing changes. Cluster administrators

@@ -12,7 +12,7 @@ import (
 // UpdateInput contains the changes to a rule; absent fields are unchanged.
 type UpdateInput struct {
 	ID         urn.ID  `json:"id" op:"path,id=rul" doc:"the rule ID"`
-	Conditions op.JSON `json:"conditions,omitempty" op:"compared=object_type,max=16KiB" doc:"the complete new conditions; an empty object always matches"`
+	Conditions op.JSON `json:"conditions,omitempty" op:"compared=object_type,scopes=scope_id|unless_member_of,max=16KiB" doc:"the complete new conditions; an empty object always matches"`
 	Effect     string  `json:"effect,omitempty" op:"enum=allow|deny" doc:"allow or deny"`
 	Priority   *int64  `json:"priority,omitempty" op:"min=-1000000,max=1000000" doc:"the position in lists and reports, highest first"`
 	Effects    *bool   `json:"effects,omitempty" op:"schema=2,since=12" doc:"false limits the rule to the calls whose own action it names, so that a rule against update or delete allows rollbacks"`

@@ -24,7 +24,7 @@ const (
 // since a time, or all changes of a request or an actor.
 type CreateInput struct {
 	EntryID urn.ID `json:"entry_id,omitempty" op:"id=aud" doc:"the audit entry whose change is rolled back; specify one of entry_id, target, request_id and actor_id"`
-	Target  string `json:"target,omitempty" op:"max=512" doc:"the entity to restore to an earlier state"`
+	Target  string `json:"target,omitempty" op:"takesid,max=512" doc:"the entity to restore to an earlier state"`
 	Entity  string `json:"entity,omitempty" op:"max=64" doc:"the type of the target, such as object or scope; derived from its ID when absent"`
 	At      string `json:"at,omitempty" op:"max=64,past" doc:"the revision or time to restore"`
 	Reason  string `json:"reason,omitempty" op:"max=1024" doc:"the reason, for the history"`

@@ -185,8 +185,8 @@ func (v *validator) operation(ctx context.Context, call *op.Call, caller *op.Cal
 	}
 	checked := input
 	if c.entry.Batch {
-		if checked, f = op.CheckReferences(o, input, i); f != nil {
-			return f
+		if checked, err = v.checkReferences(ctx, o, input, i); err != nil {
+			return err
 		}
 	}
 	in, err := v.decode(ctx, call, caller, o, checked)
@@ -221,6 +221,20 @@ func (v *validator) operation(ctx context.Context, call *op.Call, caller *op.Cal
 		return v.available.checkLevel(ctx, newest.Name+" of "+o.Name, newest.Since)
 	}
 	return nil
+}
+
+// checkReferences returns the input of the operation at an index of a batch, with placeholders for its references.
+func (v *validator) checkReferences(ctx context.Context, o *op.Operation, in canon.Value, i int) (canon.Value, error) {
+	checked, f := op.CheckReferences(o, in, i)
+	if f != nil {
+		return in, f
+	}
+
+	if op.HasNestedReference(o, in) {
+		return checked, v.available.checkLevel(ctx, "$result in this field of "+o.Name, feature.NestedResults.Level())
+	}
+
+	return checked, nil
 }
 
 // decode returns the typed input of one operation. It reads the state only if the
