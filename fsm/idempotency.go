@@ -50,7 +50,10 @@ func (e *execution) withCurrentRights(outputs [][]byte) ([][]byte, error) {
 			continue
 		}
 		var err error
-		if shown[i], err = objects.Repeat(e.tx, o, output); err != nil {
+		e.tx.Caller.AllData = e.tx.Caller.UsesAllDataIn(o, e.command.Items[i].Input)
+		shown[i], err = objects.Repeat(e.tx, o, output)
+		e.tx.Caller.AllData = false
+		if err != nil {
 			return nil, &Defect{Operation: o.Name, Cause: err}
 		}
 	}

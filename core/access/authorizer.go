@@ -30,6 +30,9 @@ func (Authorizer) Decide(v state.View, r op.Request) op.Decision {
 	if state.InCommand(v) {
 		return decideCharged(v, r)
 	}
+	if r.AllData { // a walk over all objects would displace the decisions of everyone else
+		return decide(v, r)
+	}
 	q := decisionKey(r)
 	q.Time = 0
 	return state.Memoize(v, q, func(v state.View) op.Decision { return decide(v, r) })
@@ -55,6 +58,9 @@ func decide(v state.View, r op.Request) op.Decision {
 	}
 	if !inOrg(v, r.Target, r.OrgID) {
 		return op.Decision{}
+	}
+	if r.AllData {
+		r.PublicIn = ""
 	}
 	r.Need = neededLevel(v, &r)
 	j := newEvaluator(v, p, r.Agent, r.Time, r.Environment)

@@ -119,6 +119,7 @@ func HasWriteLevel(v *op.View, object urn.ID) bool {
 		return false
 	}
 	r := op.Request{Principal: p.ID, Agent: v.Caller.AgentOf(p.ID), Target: op.Object(object), Need: op.Write, Time: v.Time}
+	r.AllData = v.Caller.AllData
 	j := newEvaluator(v.Now, p, r.Agent, r.Time, v.Environment())
 	return j.decide(&r, j.ownReasons(r)).Allowed
 }

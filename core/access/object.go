@@ -22,6 +22,9 @@ func objectReasons(v state.View, r op.Request, enough func(why []op.Reason) bool
 		}
 		return nil
 	}
+	if r.AllData {
+		return allDataReasons(v, r, h)
+	}
 	if h.IsFile() {
 		return fileReasons(v, r, h, enough)
 	}

@@ -104,6 +104,7 @@ func protectionsOf(tx *op.Tx, c *objects.Mutation, action string) protections {
 	}
 	j := newEvaluator(tx, principal, tx.Caller.AgentOf(principal.ID), tx.Time(), tx.Environment())
 	r := op.Request{Principal: principal.ID, Agent: j.agent, Action: action, Need: op.Write, Time: j.at, Effect: c.Path != change.Request}
+	r.AllData = tx.Caller.AllData
 	if c.After.IsDraft() {
 		return j.draftProtections(r, c.After)
 	}

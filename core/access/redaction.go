@@ -68,7 +68,7 @@ func maskOf(v state.View, r op.Request, literal bool) *redaction.Mask {
 
 	m := masker{
 		evaluator: newEvaluator(v, p, r.Agent, r.Time, r.Environment), redactions: rules.LoadRedactions(v),
-		byLink: r.ByLink, budget: r.Masks, literal: literal,
+		byLink: r.ByLink, budget: r.Masks, literal: literal, allData: r.AllData,
 	}
 	if !literal {
 		m.action = r.Action
@@ -94,6 +94,7 @@ type masker struct {
 	*evaluator
 	redactions *rules.Redactions
 	byLink     bool
+	allData    bool
 	budget     *op.MaskBudget
 	// literal selects the masks of earlier feature levels. action is the action that needs the mask, if it counts.
 	literal bool
@@ -137,8 +138,13 @@ func live(why []op.Reason) []op.Reason {
 	return slices.DeleteFunc(why, func(way op.Reason) bool { return way.Level == op.None })
 }
 
-// owns reports whether the reader is the owner itself, and not its agent or the bearer of its link.
+// owns reports whether the reader is the owner itself, and not its agent or the bearer of its link. A call with
+// all_data reads as an owner.
 func (m *masker) owns(h *objects.Header) bool {
+	if m.allData {
+		return h.IsInAllData()
+	}
+
 	return h.OwnerID == m.principal.ID && m.agent == "" && !m.byLink && orgCut(m.view, h.OrgID, h.OwnerID, m.at) == ""
 }
 

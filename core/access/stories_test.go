@@ -21,6 +21,7 @@ import (
 	"github.com/weir-store/weir/tests/testkit/story"
 )
 
+func TestAllData(t *testing.T)        { playStories(t, "all_data") }
 func TestBranches(t *testing.T)       { playStories(t, "branches") }
 func TestEnvironments(t *testing.T)   { playStories(t, "environments") }
 func TestFiles(t *testing.T)          { playStories(t, "files") }

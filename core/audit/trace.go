@@ -112,6 +112,9 @@ func (t *Trace) record() op.Record {
 		if f.Number != nil {
 			m.Value = *f.Number
 		}
+		if f.Name == op.AllData { // as in the entries of commands
+			m.Value = true
+		}
 		r.Metadata = append(r.Metadata, m)
 	}
 	if t.Count > 1 {

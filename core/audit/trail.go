@@ -65,6 +65,8 @@ func (t *trail) inOrg(e *chain.Entry) bool {
 // orgTarget returns the object or scope whose organization an entry belongs to.
 func (t *trail) orgTarget(e *chain.Entry) op.Target {
 	switch {
+	case e.Entity == op.EntityObject && e.TargetID == "" && factOf(e, op.AllData) != "": // the read of a list
+		return op.Scope(factOf(e, factOrg))
 	case e.Entity == op.EntityObject:
 		return op.Object(e.TargetID)
 	case e.ScopeID != "":

@@ -23,7 +23,13 @@ type CountInput struct {
 	Min       string `json:"min,omitempty" op:"query,max=4096" doc:"up to four paths: find their least values"`
 	Max       string `json:"max,omitempty" op:"query,max=4096" doc:"up to four paths: find their greatest values"`
 	Avg       string `json:"avg,omitempty" op:"query,max=4096" doc:"up to four paths: average their numbers"`
+	AllData   bool   `json:"all_data,omitempty" op:"query" doc:"count the objects of all owners, of one type; requires the permission data.read"`
 	Where
+}
+
+// list returns the list of the counted objects.
+func (in CountInput) list() *ListInput {
+	return &ListInput{Type: in.Type, OwnedOnly: in.OwnedOnly, Include: in.Include, Where: in.Where, AllData: in.AllData}
 }
 
 // OmitsOffers implements op.OfferOmitter. Otherwise a stranger could change a sum by any amount.
@@ -44,6 +50,8 @@ type Counted struct {
 	Warning       string `json:"warning,omitempty" doc:"a likely mistake in the request, with its fix"`
 	// Redacted is a pointer for the same reason as Groups.
 	Redacted *[]string `json:"redacted,omitempty" doc:"the paths of the measures and of group_by that a rule hides from you in some objects, which then count as having no value"`
+	// Denied is as in op.Page.
+	Denied uint64 `json:"denied,omitempty" doc:"with all_data: the number of objects that were not counted, because a rule denies you to read them"`
 }
 
 // Measures map each path of the parameter of the same name to its result. They are pointers, so that programs can compare two counts.
@@ -66,18 +74,20 @@ var Count = op.NewQuery(Ops, op.Spec[CountInput, Counted]{
 	Name:    "count",
 	Summary: "Count the objects that you can see, and sum or group their data.",
 	Doc:     "A call with sum, min, max or avg omits the objects that are only offered to you, unless it names their scope or organization.",
-	Schema:  5,
+	Schema:  6,
 	Faults:  []fault.Code{fault.ValidationFailed, fault.NotFound},
 	Route:   "GET /v1/objects/count",
 	Access:  op.Publicly(op.Anyone("list"), func(in CountInput) op.PublicRead { return in.publicRead(in.Type) }),
 	Needs:   []op.Service{op.ServiceOf[calendar.Calendar]()},
 	Example: CountInput{Type: "note"},
 	Result:  Counted{Count: 42, Complete: true},
+
+	Validate: func(in *CountInput) *fault.Fault { return in.list().CheckAllData() },
 }, func(v *op.View, in CountInput) (Counted, error) {
 	if err := in.Check(v); err != nil {
 		return Counted{}, err
 	}
-	list := ListInput{Type: in.Type, OwnedOnly: in.OwnedOnly, Include: in.Include, Where: in.Where}
+	list := *in.list()
 	if in.Where != (Where{}) || in.GroupBy != "" || in.hasMeasures() {
 		return countByData(v, &list, &in)
 	}
@@ -87,6 +97,9 @@ var Count = op.NewQuery(Ops, op.Spec[CountInput, Counted]{
 // countPlain returns the length of a list that does not look at the data of objects. It walks the indexes, and loads nothing into the cache.
 func countPlain(v *op.View, in ListInput) (Counted, error) {
 	in.Cursor, in.Order = "", ""
+	if v.Caller.AllData {
+		return countAll(v, in)
+	}
 	if n, all := in.countFew(v); all {
 		return Counted{Count: n, Complete: true}, nil
 	}
@@ -156,7 +169,7 @@ func countByData(v *op.View, list *ListInput, in *CountInput) (Counted, error) {
 			(*out.Groups)[i] = Group{g.Value.JSON().Append(nil), g.Count, measuresOf(tally, g.Results)}
 		}
 	}
-	return out, nil
+	return out.withDenied(q), nil
 }
 
 // tally parses the measures and the grouping.

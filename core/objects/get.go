@@ -13,6 +13,7 @@ type GetInput struct {
 	Version uint64 `json:"version,omitempty" op:"query,min=1" doc:"number of a version; the newest if absent"`
 	Include string `json:"include,omitempty" op:"query,enum=tombstoned" doc:"tombstoned: return a deleted object to its owner"`
 	ScopeID urn.ID `json:"scope_id,omitempty" op:"query,id=scp|org" doc:"scope of the referrers"`
+	AllData bool   `json:"all_data,omitempty" op:"query" doc:"read the object of any owner; requires the permission data.read"`
 	Related
 }
 
@@ -31,11 +32,17 @@ var Get = op.NewQuery(Ops, op.Spec[GetInput, Object]{
 	Doc:       relatedDoc + " With expand or referrers, the response has no ETag.",
 	Route:     "GET /v1/objects/{id}",
 	Access:    op.Publicly(op.May("read", op.Read, func(in GetInput) op.Target { return op.Object(in.ID) }), GetInput.publicRead),
-	Schema:    3,
+	Schema:    4,
 	Faults:    []fault.Code{fault.Erased, fault.DependencyUnavailable, fault.ValidationFailed, fault.LimitExceeded},
 	Cacheable: true,
 	Example:   GetInput{ID: sample.Object},
 	Result:    example,
+	Validate: func(in *GetInput) *fault.Fault {
+		if in.AllData && in.ScopeID != "" {
+			return notWithAllData("scope_id")
+		}
+		return nil
+	},
 }, func(v *op.View, in GetInput) (Object, error) {
 	h, ok := findIncluded(v, in.ID, in.Include != "")
 	if !ok {

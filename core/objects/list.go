@@ -17,6 +17,7 @@ type ListInput struct {
 	OwnedOnly bool   `json:"owned_only,omitempty" op:"query" doc:"list only objects that you own, without offers"`
 	Include   string `json:"include,omitempty" op:"query,enum=tombstoned" doc:"tombstoned: also list your deleted objects"`
 	Order     string `json:"order,omitempty" op:"query,max=4096" doc:"up to three paths, such as -data.due,data.title; a minus reverses one, and lower(PATH) ignores case; the default is created_at, oldest first, or with search the best hit first"`
+	AllData   bool   `json:"all_data,omitempty" op:"query" doc:"list the objects of all owners, of one type; requires the permission data.read"`
 
 	CreatedAfter  state.Time `json:"created_after,omitzero" op:"query" doc:"list only objects created after this time"`
 	CreatedBefore state.Time `json:"created_before,omitzero" op:"query" doc:"list only objects created before this time"`
@@ -32,7 +33,7 @@ func (in *ListInput) validate() *fault.Fault {
 	if in.Offset > 0 && in.Cursor != "" {
 		return fault.InvalidInput("/offset", "one-of", "specify either offset or cursor, but not both; a cursor already continues after the skipped items")
 	}
-	return nil
+	return in.CheckAllData()
 }
 
 // VisibleTo returns the query for the objects that the caller can see.
@@ -91,7 +92,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Object]]{
 	Name:     "list",
 	Summary:  "List, filter, sort and search the objects that you can see.",
 	Doc:      relatedDoc,
-	Schema:   7,
+	Schema:   8,
 	Faults:   []fault.Code{fault.ValidationFailed, fault.LimitExceeded, fault.NotFound},
 	Route:    "GET /v1/objects",
 	Access:   op.Publicly(op.Anyone("list"), func(in ListInput) op.PublicRead { return in.publicRead(in.Type) }),
@@ -106,7 +107,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Object]]{
 	if err != nil {
 		return op.Page[Object]{}, err
 	}
-	if in.Indexed() && slices.Contains(keyOrders, in.Order) {
+	if !v.Caller.AllData && in.Indexed() && slices.Contains(keyOrders, in.Order) {
 		page, err := b.page(in.walk(v, b))
 		if err == nil && v.Count {
 			var all Counted
@@ -118,6 +119,10 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Object]]{
 	q, err := newQuery(v, &in)
 	if err != nil {
 		return op.Page[Object]{}, err
+	}
+
+	if v.Caller.AllData {
+		return q.listAll(b)
 	}
 
 	page, err := q.list(b)

@@ -59,6 +59,9 @@ func NewestFiles(v state.View, parent urn.ID) iter.Seq[*Header] {
 
 // selectObjects returns the selection of the query.
 func (q *query) selectObjects(deleted search.Admission) Selection {
+	if q.v.Caller.AllData {
+		return q.selectAll()
+	}
 	selector, g := state.Wired[Wiring](q.v).Selector, q.in.VisibleTo(q.v)
 	if q.parent != "" {
 		return selector.SelectFiles(q.v.Now, g, q.parent, deleted, q.IsAffectedBy)

@@ -26,12 +26,14 @@ type ModifyInput struct {
 	Remove  op.JSON `json:"remove,omitempty" op:"content,max=256KiB,pairs=item" doc:"for each path, the values to remove from the list, wherever they occur"`
 	Reason  string  `json:"reason,omitempty" op:"content,max=1024" doc:"reason for the change, kept in the history"`
 	Version uint64  `json:"version,omitempty" op:"min=1" doc:"the version that you read; the request fails if there is a newer one"`
+	AllData bool    `json:"all_data,omitempty" op:"schema=2,since=13" doc:"change the object of any owner; requires the permissions data.read and data.write"`
 }
 
 // Modify writes a new version that it computes from the newest one, so the caller need not read the object first.
 var Modify = op.NewCommand(Ops, op.Spec[ModifyInput, Object]{
 	Name:    "modify",
 	Since:   feature.ObjectModification,
+	Schema:  2,
 	Summary: "Add to numbers, and change lists and fields, if a condition holds.",
 	Doc: "The condition and all parts apply to the newest version in one step, so concurrent calls that increment or decrement a counter do not conflict. " +
 		"Numbers are added as exact decimals. Two parts cannot touch the same path. You also need the right to read the object, with the same key.",
@@ -116,6 +118,9 @@ func modify(tx *op.Tx, in ModifyInput) (Object, error) {
 // requireRead is MayRead for a command that cannot work without the content. It returns the denial.
 func requireRead(tx *op.Tx, id urn.ID) error {
 	if err := RequireReadScope(tx.View(), id); err != nil {
+		return err
+	}
+	if err := tx.View().RequireReadData(op.Object(id)); err != nil {
 		return err
 	}
 	return tx.RequireLevel("read", op.Read, op.Object(id))

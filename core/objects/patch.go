@@ -18,6 +18,7 @@ type PatchInput struct {
 	Patch   op.JSON `json:"patch" op:"whole,required,content,max=256KiB" doc:"the changed fields, as a JSON merge patch (RFC 7396): null removes a field, objects are merged, and all other values replace the previous ones"`
 	Reason  string  `json:"reason,omitempty" op:"query,content,max=1024" doc:"reason for the change, kept in the history"`
 	Version uint64  `json:"version,omitempty" op:"query,min=1" doc:"the version that you read; the request fails if there is a newer one"`
+	AllData bool    `json:"all_data,omitempty" op:"query,schema=2,since=13" doc:"change the object of any owner; requires the permission data.write"`
 }
 
 // Patch writes a new version in which only a part of the content is changed. The patch is applied to
@@ -25,6 +26,7 @@ type PatchInput struct {
 var Patch = op.NewCommand(Ops, op.Spec[PatchInput, Object]{
 	Name:    "patch",
 	Since:   feature.ObjectPatches,
+	Schema:  2,
 	Summary: "Change a part of an object's content.",
 	Doc: "The patch is applied to the newest version, so concurrent changes of other fields are kept. Like an update, every patch creates a version. " +
 		"It cannot set a field to null; use object.update for that. The reply has no data unless you can read the object with the same key.",

@@ -18,7 +18,7 @@ const maxCompared = 1000
 // public access does not count for the call. It looks only at objects that the caller can get now, and ignores
 // the filter.
 func (in *ListInput) PublicWarning(v *op.View, only ...urn.ID) string {
-	if v.PublicIn != "" || v.Continues || in.EnvironmentID != "" {
+	if v.PublicIn != "" || v.Continues || in.EnvironmentID != "" || v.Caller.AllData {
 		return ""
 	}
 

@@ -96,7 +96,15 @@ func objectID(id search.ID) urn.ID { return urn.FromBytes(urn.PrefixObject, id) 
 // header returns the header of an object at the revision of the answer, if the caller reads the object now.
 func (q *query) header(id search.ID) (*Header, bool) {
 	h, ok := Find(q.v.Now, objectID(id))
-	if !ok || !q.selection.Reads(h) {
+	if !ok {
+		return nil, false
+	}
+	return q.headerIfRead(h)
+}
+
+// headerIfRead is header for the newest header of an object.
+func (q *query) headerIfRead(h *Header) (_ *Header, ok bool) {
+	if !q.selection.Reads(h) {
 		return nil, false
 	}
 	if q.v.Past() {
@@ -158,15 +166,20 @@ func (q *query) fill(b *pageBuilder, found *search.Result) op.Cursor {
 		if !ok {
 			continue
 		}
-		item := listed(q.v, h)
-		if q.in.Search != "" {
-			item.Match = q.Match(q.v.Mask(h.ID).Omit(item.Data))
-		}
-		if !b.add(item, cursorAt(hit.Position)) {
+		if !b.add(q.item(h), cursorAt(hit.Position)) {
 			return b.last
 		}
 	}
 	return cursorAt(found.Next)
+}
+
+// item returns an object as the list shows it.
+func (q *query) item(h *Header) Object {
+	item := listed(q.v, h)
+	if q.in.Search != "" {
+		item.Match = q.Match(q.v.Mask(h.ID).Omit(item.Data))
+	}
+	return item
 }
 
 func cursorAt(position []byte) op.Cursor {

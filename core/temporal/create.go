@@ -43,6 +43,7 @@ type CreateInput struct {
 	Ranges      []Range    `json:"ranges,omitzero" op:"max=500,schema=2,since=7" doc:"the ranges of a dry run; the request fails if it would roll back anything else, or if a target has changed since"`
 	Selected    *Selection `json:"selected,omitempty" op:"prepared,schema=2,since=7" doc:"the audit entries of the request or actor"`
 	OwnChanges  []uint64   `json:"own_changes,omitempty" op:"prepared,schema=3,since=12" doc:"the sequence numbers of all changes that the caller made in the request"`
+	AllData     bool       `json:"all_data,omitempty" op:"schema=4,since=13" doc:"undo changes that were made with all_data, in the objects of any owner; requires the permission data.write"`
 }
 
 // Outcome lists audit entries by what happened to them. A dry run fills the lists with the prefix
@@ -100,7 +101,7 @@ const RolledBackBy = "it was rolled back by "
 // Create rolls back changes, all in one log entry.
 var Create = op.NewCommand(Rollbacks, op.Spec[CreateInput, Outcome]{
 	Name:    "create",
-	Schema:  3,
+	Schema:  4,
 	Summary: "Roll back a change, everything it caused, all changes of an entity since a time, or all changes of a request or an actor.",
 	Doc: "A rollback is a new change that restores the previous content; the history remains complete. " +
 		"It requires the admin level on an object, the role owner for changes in a scope, and otherwise the right to change the entity. " +
@@ -164,6 +165,8 @@ func (in *CreateInput) validate() *fault.Fault {
 		member, detail = "since", "actor_id requires since, the time from which changes are rolled back"
 	case !in.selects() && (in.Since != 0 || in.Until != 0 || in.ScopeID != "" || in.Cursor != ""):
 		member, detail = "request_id", "since, until, scope_id and cursor require request_id or actor_id"
+	case in.AllData && in.Target != "":
+		member, detail = "all_data", "all_data requires entry_id, request_id or actor_id"
 	case in.Until != 0 && in.Until < in.Since:
 		member, detail = "until", "until must not be before since"
 	default:

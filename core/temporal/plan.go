@@ -79,7 +79,7 @@ func (r *rollback) planEntries() error {
 	}
 
 	r.root = sequence
-	r.contentOnly = r.contentOnly && r.changedContent(sequence)
+	r.contentOnly = r.in.AllData || (r.contentOnly && r.changedContent(sequence))
 	all := []uint64{sequence}
 	if r.in.Cascade && feature.RollbackSelections.Enabled(r.tx) &&
 		!references.IsCascaded(state.OrZero(audit.EntryAt(r.tx, sequence))) {
@@ -207,6 +207,10 @@ func (r *rollback) planEntry(sequence uint64) error {
 			return nil
 		}
 		return r.deny(why, e)
+	}
+
+	if err := r.checkAllData(t, e); err != nil {
+		return r.deny(err, e)
 	}
 
 	if r.contentOnly && partOf(e) == "" && (!t.holdsContent() || changesHolder(e.Action)) {

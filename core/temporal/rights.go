@@ -92,6 +92,9 @@ func (r *rollback) checkRights(t target, e *chain.Entry) error {
 		return &op.AccessDenied{Fault: d.Fault(op.None), Action: "rollback", Target: t.opTarget(), Decision: d}
 	}
 	f := fault.New(fault.RollbackDenied, "%s", onlyVisible)
+	if usedAllData(e) && !r.in.AllData && r.tx.Caller.Holds(op.WriteData) {
+		f = fault.New(fault.RollbackDenied, "%s", needsAllData)
+	}
 	if d.DeniedBy != "" {
 		f = fault.New(fault.RollbackDenied, "%s", deniedByRule).With("denied_by", string(d.DeniedBy))
 	}

@@ -106,7 +106,7 @@ func execute(tx *op.Tx, in request) (Outcome, error) {
 func newRollback(tx *op.Tx, in request) *rollback {
 	v := tx.View()
 	return &rollback{
-		tx: tx, in: in, view: v, contentOnly: in.ContentOnly, visible: audit.Visible(v),
+		tx: tx, in: in, view: v, contentOnly: in.ContentOnly || in.AllData, visible: audit.Visible(v),
 		byID: map[target]*step{}, looks: map[target]*lookback{},
 		undoesAgent: isOwnAgent(tx, in.ActorID), blocked: map[*chain.Entry]target{}, sizes: map[uint64]uint64{}, permitted: map[target]bool{},
 		edits:    edits{objects: map[target]bool{}, ofAgents: map[target]bool{}, results: map[uint64]error{}},

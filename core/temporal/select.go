@@ -55,6 +55,9 @@ func (in *CreateInput) prepare(env op.Env) error {
 		return nil
 	}
 	return op.Inspect(env, func(v *op.View) (err error) {
+		if in.AllData {
+			return in.prepareAllData(v)
+		}
 		if in.selects() {
 			in.Selected, err = request{CreateInput: *in}.find(v)
 		}

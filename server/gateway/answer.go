@@ -39,9 +39,12 @@ func (a *CachedAnswer) CacheSize() int {
 
 // cachedAnswer returns the answer to an authorized query, from the cache if possible. It returns
 // nil if the answer can't be cached: the query is not Cacheable, reads the past, counts a list, has
-// an Uncacheable input, is made by an agent or in a branch, or fails.
+// an Uncacheable input, is made by an agent, in a branch or with all_data, or fails.
 func cachedAnswer(v op.View, q *query, in any) *CachedAnswer {
 	if !q.operation.Cacheable || q.call.At != "" || q.call.Count || v.Caller.Agent != nil || v.Branch() != "" {
+		return nil
+	}
+	if v.Caller.AllData {
 		return nil
 	}
 	if input, ok := in.(op.Uncacheable); ok && input.Uncacheable() {

@@ -14,6 +14,7 @@ import (
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/feature"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/personal"
 	"github.com/weir-store/weir/core/state"
@@ -227,6 +228,7 @@ func (r *queryRunner) answer(ctx context.Context, s *openState, q *query, in any
 		return result, f
 	}
 
+	v.Caller.AllData = v.Caller.UsesAllData(o, in)
 	authorizing := v
 	authorizing.AllReasons = reads.HasScopePolicies(v.Now)
 	decision := op.Authorize(o, authorizing, in)
@@ -305,8 +307,13 @@ func impersonatedRead(o *op.Operation, in any) op.Record {
 func isUntested(read op.Record) bool { return !read.Tested }
 
 // addRecords sorts records by the policy for reads, which may also drop them. Reads
-// under impersonation are always strict, unless they only test content.
+// under impersonation are always strict, unless they only test content. So are all reads with all_data.
 func (r *queryResult) addRecords(v *op.View, records []op.Record, decision *op.Decision) {
+	if v.Caller.AllData {
+		r.strict = append(r.strict, objects.AllDataReads(v.Now, records)...)
+		return
+	}
+
 	var strictLists, batchedLists, testedTypes []op.Record
 	for i := range records {
 		read, mode := &records[i], reads.Strict

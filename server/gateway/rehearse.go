@@ -106,6 +106,9 @@ func (r *rehearsals) takeTurns(ctx context.Context, c *command) error {
 		defer turn.end()
 		v := r.environment.view(turn, s, r.call, &r.caller)
 		r.pauses = !feature.CommandForwarding.EnabledAt(s.head.Format)
+		for i, o := range c.ops {
+			v.Caller.AllData = v.Caller.AllData || v.Caller.UsesAllData(o, c.prepared[i])
+		}
 		writable = slices.DeleteFunc(c.objects(), func(id urn.ID) bool { return !v.Decide("update", op.Write, op.Object(id)).Allowed })
 		err := turn.findTenant()
 		tenant = turn.tenant

@@ -28,7 +28,10 @@ func (b *replyBuilder) tagView(ctx context.Context, call *op.Call, c *command, r
 
 	view = o.ETagView(nil)
 	if o.Redacted != nil && b.log.WaitRevision(ctx, reply.Revision) == nil {
-		_ = b.published(ctx, call, &c.caller, func(v *op.View) { view = o.ETagView(v) }) // see above
+		_ = b.published(ctx, call, &c.caller, func(v *op.View) { // for the error, see above
+			v.Caller.AllData = v.Caller.UsesAllData(c.ops[0], c.prepared[0])
+			view = o.ETagView(v)
+		})
 	}
 
 	return view

@@ -149,6 +149,7 @@ func (w *write) testedBySuccess() (tests []contentTest, _ error) {
 func (w *write) recordTests(ctx context.Context, tests []contentTest) error {
 	var result queryResult
 	err := w.gateway.rehearser.environment.published(ctx, w.call, &w.caller, func(v *op.View) {
+		result.addAllDataTests(*v, tests)
 		if w.caller.ID == op.System || !reads.HasPolicies(v.Now) {
 			return
 		}
@@ -156,7 +157,7 @@ func (w *write) recordTests(ctx context.Context, tests []contentTest) error {
 		v.AllReasons = true // the policies of all scopes that give access apply
 		seen := map[op.Target]bool{}
 		for _, test := range tests {
-			if test.wasDenied(v) {
+			if op.AsksAllData(test.operation, test.input) || test.wasDenied(v) {
 				continue
 			}
 
@@ -172,6 +173,28 @@ func (w *write) recordTests(ctx context.Context, tests []contentTest) error {
 	}
 
 	return w.gateway.queries.record(ctx, &query{call: w.call, operation: tests[0].operation, caller: w.caller}, &result)
+}
+
+// addAllDataTests adds the reads of the tests with all_data, which no policy can turn off.
+func (r *queryResult) addAllDataTests(v op.View, tests []contentTest) {
+	v.Caller.AllData = true
+	seen := map[op.Target]bool{}
+
+	var records []op.Record
+	for _, test := range tests {
+		if !v.Caller.UsesAllData(test.operation, test.input) || test.wasDenied(&v) {
+			continue
+		}
+
+		for _, read := range test.records(&v, seen) {
+			read.Operation = test.operation.Name
+			records = append(records, read)
+		}
+	}
+
+	if len(records) > 0 {
+		r.addRecords(&v, records, nil)
+	}
 }
 
 // wasDenied reports whether the operation has failed by its access rule, before it looked at content.

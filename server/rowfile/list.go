@@ -87,6 +87,7 @@ func (r *renderer) run(ctx context.Context, call *op.Call, limit int) (page obje
 		Type: in.Type, OwnedOnly: in.OwnedOnly, Include: in.Include, Order: in.Order, Where: in.Where,
 		CreatedAfter: in.CreatedAfter, CreatedBefore: in.CreatedBefore,
 		UpdatedAfter: in.UpdatedAfter, UpdatedBefore: in.UpdatedBefore,
+		AllData: in.AllData,
 		Paging:  op.Paging{Limit: limit, Cursor: r.from.cursor},
 		Related: objects.Related{Expand: expansion(r.columns)},
 	})

@@ -87,6 +87,7 @@ func (r *renderer) page(ctx context.Context, limit int) (op.Page[portable.FilePa
 	}
 	page := op.NewPage([]portable.FilePart{part}, next)
 	page.Total, page.OffersOmitted, page.Warning = list.Total, list.OffersOmitted, list.Warning
+	page.Denied = list.Denied
 	return page, err
 }
 

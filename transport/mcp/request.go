@@ -5,6 +5,7 @@ import (
 	"errors"
 	"log/slog"
 	"net/http"
+	"slices"
 	"sync"
 
 	"github.com/weir-store/weir/core/canon"
@@ -113,6 +114,11 @@ func (r *request) newCall(o *op.Operation, input canon.Value) *op.Call {
 
 // send passes a call to the gateway.
 func (r *request) send(call *op.Call) (*op.Reply, error) {
+	if asksAllData(call) {
+		return nil, refuse(fault.PermissionDenied, op.AllData, "MCP cannot use all_data, with any credential",
+			"Omit all_data, or ask your user to run this with the command line.")
+	}
+
 	lease := r.lease
 	if r.batch { // its messages run concurrently
 		lease = memory.Of(&r.base).Sibling()
@@ -129,6 +135,16 @@ func (r *request) send(call *op.Call) (*op.Reply, error) {
 		return nil, timedOut()
 	}
 	return reply, err
+}
+
+// asksAllData reports whether the input of a call, or of one of its items, has all_data: true.
+func asksAllData(call *op.Call) bool {
+	asks := func(input canon.Value) bool {
+		value, given := input.Get(op.AllData)
+		return given && string(value.Append(nil)) == "true"
+	}
+
+	return asks(call.Parsed) || slices.ContainsFunc(call.Items, func(item op.Item) bool { return asks(item.Parsed) })
 }
 
 // runCall returns the output of a call. The output of a command contains the ID of the request in its audit entries.

@@ -22,7 +22,7 @@ type schema struct {
 func objectSchema(fields []*op.Field) *schema {
 	s := &schema{Type: "object", Properties: map[string]*schema{}}
 	for _, f := range fields {
-		if f.Prepared {
+		if f.Prepared || f.Name == op.AllData {
 			continue
 		}
 		s.Properties[f.Name] = fieldSchema(f)

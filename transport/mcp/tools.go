@@ -133,7 +133,7 @@ func (t *tool) bind(catalog *op.Catalog) error {
 		}
 		t.op = o
 		fields = slices.DeleteFunc(slices.Clone(o.Input.Fields), func(f *op.Field) bool {
-			return f.Prepared || t.only != nil && !slices.Contains(t.only, f.Name)
+			return f.Prepared || f.Name == op.AllData || (t.only != nil && !slices.Contains(t.only, f.Name))
 		})
 	}
 	fields = append(fields, t.extra...)

@@ -2,6 +2,7 @@ package bulk
 
 import (
 	"bytes"
+	"cmp"
 	"compress/gzip"
 	"context"
 	"encoding/json"
@@ -22,6 +23,7 @@ import (
 	"github.com/weir-store/weir/cmd/weir/terminal"
 	"github.com/weir-store/weir/cmd/weir/verbs"
 	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/portable"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -51,6 +53,7 @@ type exportTotals struct {
 	Redacted int    `json:"redacted"`
 	Erased   int    `json:"erased"`
 	Files    int    `json:"files,omitempty"`
+	Denied   uint64 `json:"denied,omitempty"`
 }
 
 // versionWriter writes the items of object.export.
@@ -77,6 +80,7 @@ func exportCommand(target *remote.Target, progress *terminal.Bar) *cobra.Command
 	f.StringVar((*string)(&e.input.ScopeID), "scope-id", "", "only objects that you read because they are shared into this scope")
 	f.StringVar((*string)(&e.input.EnvironmentID), "environment-id", "", "only objects in this environment, and those shared into it")
 	f.BoolVar(&e.input.OwnedOnly, "owned-only", false, "only objects that you own")
+	f.BoolVar(&e.input.AllData, "all-data", false, "the objects of all owners, of one --type; requires data.read")
 	f.StringVar(&e.input.Include, "include", "", "tombstoned: also export your deleted objects")
 	f.StringVar(&e.input.IDs, "ids", "", "only these objects: at most 200 IDs, separated by commas")
 	f.BoolVar(&e.input.Versions, "versions", false, "write all versions into the package, instead of the newest ones")
@@ -98,6 +102,8 @@ func (e *export) run(c *cobra.Command, path string, fields []string, target *rem
 		return &failure.UsageError{Key: "--versions", Problem: "does not apply to CSV, which has the newest versions", Fix: "export a .jsonl file"}
 	case table && e.files != "":
 		return &failure.UsageError{Key: "--files", Problem: "does not apply to CSV, which cannot list files", Fix: "export a .jsonl file"}
+	case e.files != "" && e.input.AllData:
+		return &failure.UsageError{Key: "--files", Problem: "does not apply to --all-data", Fix: "omit one of them"}
 	case e.files != "" && os.MkdirAll(e.files, 0o700) != nil:
 		return &failure.UsageError{Key: "--files", Problem: "is not a folder, and can't be created", Fix: "name a folder that you can write to"}
 	case !table && fields != nil:
@@ -114,7 +120,7 @@ func (e *export) run(c *cobra.Command, path string, fields []string, target *rem
 	if e.runner, _, err = connect(c.Context(), target, &e.input.ScopeID, &e.input.EnvironmentID); err != nil {
 		return err
 	}
-	defer func() { printWarning(c, e.warning) }()
+	defer func() { printWarning(c, cmp.Or(objects.DeniedWarning(e.totals.Denied), e.warning)) }()
 	if path == "-" {
 		return e.write(c.Context(), c.OutOrStdout(), "")
 	}
@@ -158,6 +164,7 @@ type page struct {
 	Items      []json.RawMessage `json:"items"`
 	NextCursor string            `json:"next_cursor"`
 	Warning    string            `json:"warning"`
+	Denied     uint64            `json:"denied"`
 	revision   uint64
 }
 
@@ -241,6 +248,7 @@ func (e *export) writer(ctx context.Context, out io.Writer, tableDir string) (ve
 func (e *export) copy(ctx context.Context, w versionWriter, pages <-chan page) error {
 	t, last := &e.totals, urn.ID("")
 	for p := range pages {
+		t.Denied += p.Denied
 		for _, version := range p.Items {
 			if id := bytes.Trim(canon.Peek(version, "id"), `"`); urn.ID(id) != last {
 				if err := e.copyFiles(ctx, w, last); err != nil {

@@ -38,7 +38,7 @@ func Command(target *remote.Target) *cobra.Command {
 		"To repeat the changes, name the request of the undo. weir audit entries -o wide shows the IDs of requests."
 	target.Register(c)
 	flags := c.Flags()
-	OfferFlags(c, "request_id", "reason", "dry_run", "partial")
+	OfferFlags(c, "request_id", "reason", "dry_run", "partial", "all_data")
 	flags.Lookup("request-id").Usage = "same as the argument REQUEST_ID"
 	flags.BoolVarP(&yes, "yes", "y", false, "do not ask for confirmation")
 	c.Args = func(_ *cobra.Command, args []string) error {

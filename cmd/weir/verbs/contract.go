@@ -43,6 +43,8 @@ func (v contractCheck) run(c *cobra.Command, runner op.Runner, call *op.Call) er
 		}
 
 		whole.Checked, whole.Revision, whole.Items = whole.Checked+page.Checked, page.Revision, append(whole.Items, page.Items...)
+		whole.Covers = page.Covers
+		whole.Denied += page.Denied
 		failed += len(page.Items)
 		whole.SetFindings(mergeFindings(optional.Or(whole.Findings, nil), optional.Or(page.Findings, nil)))
 		if v.target.Output == output.Table {
@@ -73,10 +75,23 @@ func mergeFindings(all, more []op.GuardFinding) []op.GuardFinding {
 	return all
 }
 
+// coverageOf returns a line about the objects that a check leaves out; empty if there are none.
+func coverageOf(whole *contract.CheckPage) string {
+	if whole.Covers == contract.CoversReadable {
+		return "the check covers only the objects that you can read; --all-data checks those of all owners\n"
+	}
+
+	if whole.Denied > 0 {
+		return fmt.Sprintf("the check leaves out %d objects that a rule denies you to read\n", whole.Denied)
+	}
+
+	return ""
+}
+
 func (v contractCheck) show(c *cobra.Command, whole contract.CheckPage, failed int) (err error) {
 	WarnOf(c, whole.Findings)
 
-	totals := fmt.Sprintf("%d of %d objects would fail\n", failed, whole.Checked)
+	totals := coverageOf(&whole) + fmt.Sprintf("%d of %d objects would fail\n", failed, whole.Checked)
 	if v.target.Output.ForPeople() {
 		var text strings.Builder
 		for _, o := range whole.Items {

@@ -26,6 +26,19 @@ func TestContractCheckFollowsItsCursor(t *testing.T) {
 	}
 }
 
+func TestContractCheckReportsWhatItCovers(t *testing.T) {
+	for page, want := range map[string]string{
+		`{"covers":"readable"}`:        "the check covers only the objects that you can read; --all-data checks",
+		`{"covers":"all","denied":2}`:  "the check leaves out 2 objects",
+		`{"covers":"all","checked":3}`: "0 of 3 objects would fail",
+	} {
+		s := &verbsShell{replies: []string{page}}
+		if out, err := s.run(t, "", "contract", "check", "invoice"); err != nil || !strings.HasPrefix(out, want) {
+			t.Errorf("contract check with the page %s: got %v after %q, want %q", page, err, out, want)
+		}
+	}
+}
+
 func TestContractCheckPrintsEachFindingOnce(t *testing.T) {
 	const page = `{"checked":5,"items":[],"findings":[{"code":"field-hidden","pointer":"","detail":"a","fix":"b"}]`
 

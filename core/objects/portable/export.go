@@ -1,6 +1,7 @@
 package portable
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -23,6 +24,7 @@ type ExportInput struct {
 	Include   string `json:"include,omitempty" op:"query,enum=tombstoned" doc:"tombstoned: also export your deleted objects"`
 	IDs       string `json:"ids,omitempty" op:"query" doc:"only these objects: at most 200 IDs, separated by commas"`
 	Versions  bool   `json:"versions,omitempty" op:"query" doc:"export all versions of each object, instead of the newest one"`
+	AllData   bool   `json:"all_data,omitempty" op:"query" doc:"export the objects of all owners, of one type; requires the permission data.read"`
 	objects.Where
 	op.Paging
 }
@@ -59,10 +61,13 @@ func (ExportedVersion) TableColumns() []string {
 	return []string{"id", "type", "version", "lifecycle", "erased?!", "data!", "created_at", "created_by"}
 }
 
+// ListsAllData implements op.AllDataLister.
+func (ExportedVersion) ListsAllData() {}
+
 // Export returns the objects that the caller can read, as of one revision.
 var Export = op.NewQuery(objects.Ops, op.Spec[ExportInput, op.Page[ExportedVersion]]{
 	Name:    "export",
-	Schema:  3,
+	Schema:  4,
 	Summary: "List versions of the objects that you can see, as of one revision.",
 	Doc: "The versions are in order of ID and number. All pages have the data of the first page's revision, but the rights of the moment: " +
 		"an object that you can no longer read is left out. To write a file, use weir export.",
@@ -78,7 +83,7 @@ var Export = op.NewQuery(objects.Ops, op.Spec[ExportInput, op.Page[ExportedVersi
 		if ids := in.ids(); len(ids) > op.MaxLimit || slices.ContainsFunc(ids, func(id urn.ID) bool { return !urn.IsValid(id, urn.PrefixObject) }) {
 			return fault.Invalid("/ids", "must be at most 200 IDs of objects, separated by commas")
 		}
-		return nil
+		return in.list().CheckAllData()
 	},
 }, func(v *op.View, in ExportInput) (page op.Page[ExportedVersion], err error) {
 	if err := in.Check(v); err != nil {
@@ -86,7 +91,7 @@ var Export = op.NewQuery(objects.Ops, op.Spec[ExportInput, op.Page[ExportedVersi
 	}
 	if in.Cursor == "" {
 		page, err = exportPage(v, &in, position{revision: v.Revision()})
-		page.Warning = in.list().PublicWarning(v, in.ids()...)
+		page.Warning = cmp.Or(page.Warning, in.list().PublicWarning(v, in.ids()...))
 		return page, err
 	}
 	at, ok := parsePosition(in.Cursor)
@@ -122,10 +127,37 @@ func parsePosition(cursor string) (p position, ok bool) {
 const pageBytes = 1 << 20
 
 func exportPage(v *op.View, in *ExportInput, at position) (op.Page[ExportedVersion], error) {
+	if in.AllData {
+		return exportAllPage(v, in, at)
+	}
+
 	headers, last, err := in.selected(v, at.after)
 	if err != nil {
 		return op.Page[ExportedVersion]{}, err
 	}
+
+	return in.page(v, at, headers, last), nil
+}
+
+// exportAllPage is exportPage for an input with all_data.
+func exportAllPage(v *op.View, in *ExportInput, at position) (op.Page[ExportedVersion], error) {
+	headers, walked, err := objects.MatchingAll(v, *in.list(), at.after, in.Size(), in.ids()...)
+	if err != nil {
+		return op.Page[ExportedVersion]{}, err
+	}
+
+	page := in.page(v, at, headers, walked.Next)
+	if next, _ := parsePosition(string(page.NextCursor)); next.after != "" || !page.HasMore {
+		page.Denied = walked.DeniedUpTo(next.after)
+	}
+
+	page.Warning = objects.DeniedWarning(page.Denied)
+
+	return page, nil
+}
+
+// page returns the versions of some objects from a position on. last is as in selected.
+func (in *ExportInput) page(v *op.View, at position, headers []*objects.Header, last urn.ID) op.Page[ExportedVersion] {
 	var items []ExportedVersion
 	defer func() { RecordReads(v, items) }()
 	size := 0
@@ -138,7 +170,7 @@ func exportPage(v *op.View, in *ExportInput, at position) (op.Page[ExportedVersi
 		}
 		for ; n <= h.Version; n++ {
 			if len(items) == in.Size() || size > pageBytes {
-				return op.NewPage(items, at.cursor()), nil
+				return op.NewPage(items, at.cursor())
 			}
 			if x, ok := h.FindVersion(v, n); ok {
 				e := Exported(v, h, x)
@@ -150,14 +182,16 @@ func exportPage(v *op.View, in *ExportInput, at position) (op.Page[ExportedVersi
 	}
 	at.after = last
 	if last == "" {
-		return op.NewPage(items, ""), nil
+		return op.NewPage(items, "")
 	}
-	return op.NewPage(items, at.cursor()), nil
+	return op.NewPage(items, at.cursor())
 }
 
 // list returns the list of the exported objects.
 func (in *ExportInput) list() *objects.ListInput {
-	return &objects.ListInput{Type: in.Type, OwnedOnly: in.OwnedOnly, Include: in.Include, Where: in.Where}
+	return &objects.ListInput{
+		Type: in.Type, OwnedOnly: in.OwnedOnly, Include: in.Include, Where: in.Where, AllData: in.AllData,
+	}
 }
 
 // selected returns the next objects of the export, and the ID after which it continues; empty at its end.

@@ -17,6 +17,7 @@ type RenderInput struct {
 	OwnedOnly     bool       `json:"owned_only,omitempty" op:"query" doc:"only objects that you own, without offers"`
 	Include       string     `json:"include,omitempty" op:"query,enum=tombstoned" doc:"tombstoned: also your deleted objects"`
 	Order         string     `json:"order,omitempty" op:"query,max=4096" doc:"the order of the rows, as in object.list"`
+	AllData       bool       `json:"all_data,omitempty" op:"query" doc:"the objects of all owners, of one type; requires the permission data.read"`
 	CreatedAfter  state.Time `json:"created_after,omitzero" op:"query" doc:"only objects created after this time"`
 	CreatedBefore state.Time `json:"created_before,omitzero" op:"query" doc:"only objects created before this time"`
 	UpdatedAfter  state.Time `json:"updated_after,omitzero" op:"query" doc:"only objects whose newest version was written after this time"`
@@ -31,6 +32,9 @@ type FilePart struct {
 	Objects  int    `json:"objects" doc:"the number of objects in them"`
 	Redacted int    `json:"redacted" doc:"the number of those with a column that is hidden from you, or erased"`
 }
+
+// ListsAllData implements op.AllDataLister.
+func (FilePart) ListsAllData() {}
 
 // Render writes the pages of objects.List as a file, for clients that do not have the code of weir export.
 var Render = op.NewComposite(Ops, op.Spec[RenderInput, op.Page[FilePart]]{

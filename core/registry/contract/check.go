@@ -24,7 +24,8 @@ const maxPageFindings = 50
 // CheckInput selects a page of the objects of a type.
 type CheckInput struct {
 	Trial
-	Cursor string `json:"cursor,omitempty" op:"max=128" doc:"next_cursor of the previous page"`
+	Cursor  string `json:"cursor,omitempty" op:"max=128" doc:"next_cursor of the previous page"`
+	AllData bool   `json:"all_data,omitempty" doc:"check the objects of all owners; requires the permission data.read"`
 }
 
 // FailingObject is an object that does not satisfy a schema.
@@ -41,27 +42,35 @@ type CheckPage struct {
 	Revision   uint64          `json:"revision" doc:"the revision of the objects and the contracts; the same for all pages"`
 	NextCursor op.Cursor       `json:"next_cursor" doc:"pass it as cursor to get the next page; null on the last page"`
 	HasMore    bool            `json:"has_more" doc:"whether there may be more objects"`
+	Covers     string          `json:"covers" op:"enum=readable|all" doc:"readable if the check covers only the objects that you can read, or all with all_data"`
+	Denied     uint64          `json:"denied,omitempty" doc:"with all_data: the number of objects that this page leaves out, because a rule denies you to read them"`
 	op.Examined
 }
+
+// The values of CheckPage.Covers.
+const (
+	CoversReadable = "readable"
+	CoversAll      = "all"
+)
 
 // Check validates the stored objects of a type.
 var Check = op.NewQuery(Ops, op.Spec[CheckInput, CheckPage]{
 	Name:    "check",
 	Summary: "Find the objects of a type that do not satisfy its contracts, or a schema.",
-	Doc: "It checks the objects that object.list returns to you, and counts as a read of each. Without a schema, it also lists references whose " +
-		"target you cannot read, or that is deleted. A page covers at most 1,000 objects, " +
+	Doc: "It checks the objects that object.list returns to you, or with all_data those of all owners, and counts as a read of each. " +
+		"Without a schema, it also lists references whose target you cannot read, or that is deleted. A page covers at most 1,000 objects, " +
 		"or about a second of work. The command line continues to the last page, and exits with 1 if an object fails.",
 	Route:   "POST /v1/contracts/{type}/check",
 	Access:  Readable("read"),
 	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied, fault.ValidationFailed, fault.EvaluationLimit, fault.InvalidCursor},
 	Example: CheckInput{Trial: Trial{Type: example.Type}},
-	Result:  CheckPage{Checked: 12, Items: []FailingObject{{sample.Object, 1, exampleErrors}}, Revision: 42},
+	Result:  CheckPage{Checked: 12, Items: []FailingObject{{sample.Object, 1, exampleErrors}}, Revision: 42, Covers: CoversReadable},
 	Cost:    listsPerPage,
 	Schema:  3,
 	Options: []op.Option{op.ManyNames},
 	Needs:   Needs,
 }, func(v *op.View, in CheckInput) (page CheckPage, err error) {
-	list := objects.ListInput{Type: in.Type, Paging: op.Paging{Limit: op.MaxLimit}}
+	list := objects.ListInput{Type: in.Type, AllData: in.AllData, Paging: op.Paging{Limit: op.MaxLimit}}
 	if d := op.Authorize(objects.List.Operation, *v, list); !d.Allowed { // verdicts reveal content
 		return page, &op.AccessDenied{Fault: d.Fault(op.None), Action: "list", Decision: *d}
 	}
@@ -93,6 +102,12 @@ func (in *CheckInput) page(v *op.View, list objects.ListInput) (CheckPage, error
 	if c.renamed, f = in.renamedFields(v); f != nil {
 		return CheckPage{}, f
 	}
+
+	c.page.Covers = CoversReadable
+	if in.AllData {
+		c.page.Covers = CoversAll
+	}
+
 	for range listsPerPage {
 		out, err := objects.List.Answer(v, list)
 		if err != nil {
@@ -102,10 +117,17 @@ func (in *CheckInput) page(v *op.View, list objects.ListInput) (CheckPage, error
 		for i := range listed.Items {
 			c.check(&listed.Items[i])
 			if c.isFull() {
-				return c.page.continuedAfter(string(listed.Items[i].ID)), nil
+				list.Limit = i + 1
+				err := c.countDeniedIn(list, listed.Denied)
+				return c.page.continuedAfter(string(listed.Items[i].ID)), err
 			}
 		}
+		c.countDenied(listed.Denied)
 		if !listed.HasMore {
+			if !in.AllData && in.Cursor == "" && c.page.Checked == 0 {
+				c.report(nothingChecked())
+			}
+
 			return c.page, nil
 		}
 		list.Cursor = string(listed.NextCursor)
@@ -157,6 +179,28 @@ func (c *checker) check(o *objects.Object) {
 	if len(errors) > 0 {
 		c.page.Items = append(c.page.Items, FailingObject{o.ID, o.Version, shown(errors)})
 	}
+}
+
+// countDenied adds objects that a rule has kept out of the check.
+func (c *checker) countDenied(n uint64) {
+	c.page.Denied += n
+	if n > 0 && c.isNew("denied") {
+		c.report(deniedObjects())
+	}
+}
+
+// countDeniedIn is countDenied for the first part of a page of a list. whole is the number for all of that page.
+func (c *checker) countDeniedIn(part objects.ListInput, whole uint64) error {
+	if whole == 0 {
+		return nil
+	}
+
+	out, err := objects.List.Answer(c.view, part)
+	if err == nil {
+		c.countDenied(out.(op.Page[objects.Object]).Denied)
+	}
+
+	return err
 }
 
 // validator returns the validator for the data of an object as the caller reads them, and reports their hidden paths.

@@ -52,3 +52,18 @@ func hiddenField(path string) op.GuardFinding {
 		Code: "field-hidden", Detail: fmt.Sprintf(format, path), Fix: "run the check as a principal that reads the field",
 	}
 }
+
+// nothingChecked is the finding of a check without all_data that finds no object, whether or not others have any.
+func nothingChecked() op.GuardFinding {
+	return op.GuardFinding{
+		Code: "nothing-checked", Detail: "you can read no object of this type, so nothing was checked",
+		Fix: "to check the objects of all owners, use all_data, which requires the permission data.read",
+	}
+}
+
+func deniedObjects() op.GuardFinding {
+	return op.GuardFinding{
+		Code: "objects-denied", Detail: "a rule denies you to read some objects, so they were not checked",
+		Fix: "ask the author of the rule or a cluster administrator",
+	}
+}

@@ -52,11 +52,21 @@ func appendOccurrences(found []Occurrence, at Occurrence, names []string) []Occu
 // Target returns the object with an ID if the caller may refer to it from an object of an organization, which may be empty.
 // It does not consider Owned.
 func (r *ObjectReference) Target(v *op.View, id, org urn.ID) (*objects.Header, bool) {
-	if id == "" || !v.WithPublicIn(op.AnyScope).Decide("read", op.Read, op.Object(id)).Allowed {
+	need := op.Read
+	if v.Caller.AllData { // data.write is enough
+		need = op.None
+	}
+
+	if id == "" || !v.WithPublicIn(op.AnyScope).Decide("read", need, op.Object(id)).Allowed {
 		return nil, false
 	}
 	h, ok := objects.FindInBranch(v.WithPublicIn(op.AnyScope), id)
-	return h, ok && !h.IsDraft() && h.Type == r.Type && h.Lifecycle == objects.Active && h.OrgID == org
+	return h, ok && r.fits(h, org)
+}
+
+// fits reports whether an object can be the target for an object of an organization, regardless of access.
+func (r *ObjectReference) fits(h *objects.Header, org urn.ID) bool {
+	return !h.IsDraft() && h.Type == r.Type && h.Lifecycle == objects.Active && h.OrgID == org
 }
 
 // CodeReference is the code of the violations of references.
@@ -100,12 +110,24 @@ func (c *checker) checkReferences(o *objects.Object, limit int) (errors []fault.
 				return errors
 			}
 			c.budget.Spend(targetSteps)
-			if _, ok := r.Target(v, value.ID(), h.OrgID); !ok {
+			if _, ok := r.Target(v, value.ID(), h.OrgID); !ok && !r.isBeyondAllData(v, value.ID(), h.OrgID) {
 				errors = append(errors, r.Violation(value.Pointer))
 			}
 		}
 	}
 	return errors
+}
+
+// isBeyondAllData reports whether a call with all_data does not reach a target that is valid for its readers, such as
+// a partner's copy.
+func (r *ObjectReference) isBeyondAllData(v *op.View, id, org urn.ID) bool {
+	if !v.Caller.AllData {
+		return false
+	}
+
+	h, ok := objects.Find(v, id)
+
+	return ok && !h.IsInAllData() && r.fits(h, org)
 }
 
 // targetSteps is the price of looking up a target, in the steps of a validation.
