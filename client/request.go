@@ -260,6 +260,7 @@ func read(answer *http.Response, body []byte) (*op.Reply, error) {
 	mediaType, _, _ := strings.Cut(answer.Header.Get("Content-Type"), ";")
 	switch {
 	case len(body) == 0:
+		reply.Output = wire.FindingsOf(answer.Header)
 	case strings.TrimSpace(mediaType) == wire.JSONType:
 		reply.Output = body
 	default:

@@ -99,14 +99,11 @@ func NewWiring() Wiring {
 		},
 		Objects:    objectCallbacks(),
 		References: references.Wiring{Holds: lifecycle.HeldBy},
-		Contract: contract.Wiring{
-			Findings: guards.OfContract, IsUncovered: references.IsUncovered,
-			Renamed: unique.FollowRenames,
-		},
-		Unique:   unique.Wiring{Findings: guards.OfUnique},
-		Consent:  consent.Wiring{Accepted: access.Accepted, Joined: tenancy.Joined},
-		Access:   access.Wiring{ReadsAreStrict: reads.AreStrict},
-		Identity: identity.Wiring{Orgs: org.Organizations{}},
+		Contract:   contractCallbacks(),
+		Unique:     unique.Wiring{Findings: guards.OfUnique},
+		Consent:    consent.Wiring{Accepted: access.Accepted, Joined: tenancy.Joined},
+		Access:     access.Wiring{ReadsAreStrict: reads.AreStrict},
+		Identity:   identity.Wiring{Orgs: org.Organizations{}},
 		Tenancy: tenancy.Wiring{
 			FailsLoginPolicy:   oidc.FailsLoginPolicy,
 			MembershipEnded:    invitation.RevokeOfMember,
@@ -130,6 +127,14 @@ func NewWiring() Wiring {
 			Written: webhook.FollowPlugin, HasWriteLevel: access.HasWriteLevel, IsEventType: events.CheckType, YankOf: marketplace.YankOf,
 		},
 		Notifications: notifications.Wiring{PlanDigest: email.PlanDigest},
+	}
+}
+
+// contractCallbacks returns the callbacks for the findings and the references of contracts.
+func contractCallbacks() contract.Wiring {
+	return contract.Wiring{
+		Findings: guards.OfContract, IsUncovered: references.IsUncovered, Renamed: unique.FollowRenames,
+		FollowBuilds: references.FollowBuilds, Progress: references.Progress,
 	}
 }
 

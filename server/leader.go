@@ -18,6 +18,7 @@ import (
 	"github.com/weir-store/weir/worker/mail"
 	"github.com/weir-store/weir/worker/notify"
 	"github.com/weir-store/weir/worker/outbound"
+	"github.com/weir-store/weir/worker/references"
 	"github.com/weir-store/weir/worker/retention"
 	"github.com/weir-store/weir/worker/runner"
 	"github.com/weir-store/weir/worker/sealing"
@@ -60,6 +61,7 @@ func (l *leaderTasks) tasks(store *gateway.Gateway, catalog *op.Catalog, plugins
 		notify.Task(store, &l.notified, c.Log),
 		secretscan.Task(store),
 		unique.Task(store),
+		references.Task(store),
 		cascade.Task(store),
 		sealing.Task(store),
 		worker.Recount(store),

@@ -34,6 +34,7 @@ import (
 	"github.com/weir-store/weir/storage/rowcache"
 	"github.com/weir-store/weir/transport"
 	"github.com/weir-store/weir/worker/cascade"
+	"github.com/weir-store/weir/worker/references"
 	"github.com/weir-store/weir/worker/runner"
 	"github.com/weir-store/weir/worker/unique"
 )
@@ -67,7 +68,8 @@ func Start(tb testing.TB) *Store {
 	}
 
 	var running sync.WaitGroup
-	tasks := runner.New(node.Gateway, node.Config.Logger, unique.Task(node.Gateway), cascade.Task(node.Gateway))
+	tasks := runner.New(node.Gateway, node.Config.Logger,
+		unique.Task(node.Gateway), references.Task(node.Gateway), cascade.Task(node.Gateway))
 	running.Go(func() { tasks.Run(tb.Context()) })
 	tb.Cleanup(running.Wait)
 

@@ -29,7 +29,9 @@ func ofContractSet(v *op.View, in contract.SetInput, out contract.Contract) []fi
 		found = append(found, ofEarlierReferrers(v, c)...)
 	}
 
-	if in.References == nil {
+	if in.References != nil {
+		found = append(found, ofUnreadReferrers(v, c, found)...)
+	} else {
 		for _, r := range c.References {
 			found = append(found, ofStrandedPath(f, r.Names, "the reference to the type "+strconv.Quote(r.Type))...)
 		}
@@ -53,7 +55,7 @@ func ofContract(v *op.View, c *contract.Contract, withReferences bool) []finding
 
 	found := slices.Concat(ofContractType(v, c), ofSchema(v, c), ofMisspeltProperties(v, c), ofRenamed(v, c))
 	if withReferences {
-		found = slices.Concat(found, ofReferences(v, c), ofEarlierReferrers(v, c))
+		found = slices.Concat(found, ofReferences(v, c), ofEarlierReferrers(v, c), ofPersonalTargets(v, c))
 	}
 
 	return append(found, ofOwnership(v, c.OrgID, "the contract does not cover them")...)

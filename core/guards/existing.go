@@ -36,7 +36,7 @@ func existingObjects(v *op.View, c *contract.Contract) iter.Seq2[*objects.Header
 
 // ofEarlierReferrers returns a finding for each reference whose on_delete does not apply to an existing value.
 func ofEarlierReferrers(v *op.View, c *contract.Contract) (found []finding) {
-	if !slices.ContainsFunc(c.References, func(r contract.ObjectReference) bool { return r.OnDelete != contract.Keep }) {
+	if !slices.ContainsFunc(c.References, awaitsNewValues) {
 		return nil
 	}
 
@@ -44,7 +44,7 @@ func ofEarlierReferrers(v *op.View, c *contract.Contract) (found []finding) {
 	for h, data := range existingObjects(v, c) {
 		for i, r := range c.References {
 			d := c.Declare(v, r)
-			if !reported[i] && references.IsUncovered(v, h, data, &d) {
+			if !reported[i] && awaitsNewValues(r) && references.IsUncovered(v, h, data, &d) {
 				reported[i] = true
 				found = append(found, r.Uncovered(h.ID, "/references/"+strconv.Itoa(i)+"/on_delete"))
 			}

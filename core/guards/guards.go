@@ -10,6 +10,7 @@ import (
 
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/audit/reads"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/unique"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/registry/contract"
@@ -21,7 +22,8 @@ import (
 // finding is a short name for the result of each function here.
 type finding = op.GuardFinding
 
-// Examiners returns the op.Wiring.Examiners of the commands that create, change or bind a guard, or share objects.
+// Examiners returns the op.Wiring.Examiners of the commands that create, change or bind a guard, share objects, or
+// delete them.
 func Examiners() []op.Examiner {
 	return slices.Concat(shareExaminers(), []op.Examiner{
 		examine(contract.Set, ofContractSet),
@@ -33,6 +35,7 @@ func Examiners() []op.Examiner {
 		examine(ratelimit.Set, ofLimit),
 		examine(reads.SetPolicy, ofReadPolicy),
 		examine(audit.Place, ofHold),
+		op.Examine(objects.Delete, ofDelete).If("", mayIgnoreReferrers),
 	})
 }
 

@@ -28,10 +28,10 @@ func shareExaminers() []op.Examiner {
 		op.Examine(portable.Upsert, ofUpsert).If("scope_id", mayCreatePersonal),
 		op.Examine(portable.Import, ofImport).If("scope_id", mayCreatePersonal),
 		op.Examine(flow.Promote, ofPromote).If("scope_id", mayPromotePersonal),
-		op.Examine(branch.Merge, ofMerge).If("scope_id", mayPromotePersonal),
+		op.Examine(branch.Merge, ofMerge).If("", mayExamineMerge),
 		op.Examine(environments.Create, ofEnvironment).If("object_ids", namesNoOrg),
-		op.Examine(temporal.Create, ofRollback[temporal.CreateInput]).If("", mayRestoreShare),
-		op.Examine(environments.Restore, ofRollback[environments.RestoreInput]).If("", mayRestoreShare),
+		op.Examine(temporal.Create, ofRollback[temporal.CreateInput]).If("", mayExamineRollback),
+		op.Examine(environments.Restore, ofRollback[environments.RestoreInput]).If("", mayExamineRollback),
 		op.Examine(org.Update, ofExistingShares).If("personal_objects", nil),
 	}
 }
@@ -99,6 +99,14 @@ func mayRestoreShare(call op.Applied) bool {
 	return namesNoOrg(call) && bytes.Contains(call.Output, []byte(`"entity":"`+tenancy.EntityProjection+`"`))
 }
 
+func mayExamineMerge(call op.Applied) bool {
+	return (call.ID("scope_id") != "" && mayPromotePersonal(call)) || mayMergeDeletion(call)
+}
+
+func mayExamineRollback(call op.Applied) bool {
+	return mayRestoreShare(call) || mayRollBackTarget(call)
+}
+
 func ofProject(v *op.View, _ tenancy.ProjectInput, out tenancy.Projection) []finding {
 	return ofShares(v, out.ScopeID, "/object_id", out.ObjectID)
 }
@@ -164,15 +172,20 @@ func ofMerge(v *op.View, in branch.MergeInput, out branch.Merged) []finding {
 		}
 	}
 
-	return ofShares(v, in.ScopeID, "/scope_id", created...)
+	return append(ofShares(v, in.ScopeID, "/scope_id", created...), ofMergedDeletions(v, out)...)
 }
 
 func ofEnvironment(v *op.View, in environments.CreateInput, out environments.Environment) []finding {
 	return ofShares(v, out.ScopeID, "/object_ids", in.ObjectIDs...)
 }
 
-// ofRollback examines the shares that are active after a rollback. Only the owner of an object can restore its share.
 func ofRollback[In any](v *op.View, _ In, out temporal.Outcome) []finding {
+	return append(ofRestoredShares(v, out), ofRolledBackTargets(v, out)...)
+}
+
+// ofRestoredShares examines the shares that are active after a rollback. Only the owner of an object can restore its
+// share.
+func ofRestoredShares(v *op.View, out temporal.Outcome) []finding {
 	for _, r := range out.Ranges {
 		if r.Entity != tenancy.EntityProjection || out.DryRun {
 			continue

@@ -69,6 +69,7 @@ func runStories(t *testing.T, file string) {
 					p.retain()
 					p.cascade()
 					p.buildConstraints()
+					p.buildReferences()
 				} else if wait, err := time.ParseDuration(strings.TrimPrefix(line, "wait ")); err == nil {
 					p.Clock.Advance(wait)
 				} else if line != "" {

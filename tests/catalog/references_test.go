@@ -19,6 +19,7 @@ import (
 	"github.com/weir-store/weir/tests/size"
 	"github.com/weir-store/weir/tests/testkit"
 	"github.com/weir-store/weir/worker/cascade"
+	builder "github.com/weir-store/weir/worker/references"
 )
 
 func TestReferences(t *testing.T) { runStories(t, "testdata/references.txt") }
@@ -38,6 +39,17 @@ func (p *scenarioStore) cascadeStep(after urn.ID) urn.ID {
 		p.t.Fatal(err)
 	}
 	return tenant
+}
+
+// buildReferences does the work of the leader until no reference is being built.
+func (p *scenarioStore) buildReferences() {
+	p.t.Helper()
+	for turns, more := new(builder.Turns), true; more; {
+		var err error
+		if more, err = builder.Step(p.t.Context(), p.Gateway, turns); err != nil {
+			p.t.Fatal(err)
+		}
+	}
 }
 
 // withReferences returns a seeded, sealed store whose type comment has some references.

@@ -1,5 +1,10 @@
 package catalog_test
 
+import (
+	"github.com/weir-store/weir/core/objects/references"
+	"github.com/weir-store/weir/core/op"
+)
+
 // referToNote creates many items that refer to a new note, the target.
 func (w *workStore) referToNote(onDelete string) {
 	w.do(`alice object.create {"type":"note","data":{}} target=id`)
@@ -11,6 +16,16 @@ func cascadeMostReferrers(w *workStore) {
 	w.referToNote("cascade")
 	w.do(`alice object.delete {"id":"$target"}`)
 	w.measure(`system object.cascade {"tenant_id":"alice"}`)
+}
+
+func linkMostReferrers(w *workStore) {
+	w.referToNote("keep")
+	w.do(`root contract.set {"type":"item","schema":{},"references":[` +
+		`{"path":"data.note","type":"note","on_delete":"restrict","existing":true}]}`)
+	w.measurePlanned("contract.build", func(v *op.View) (any, error) {
+		build, _ := new(references.Turns).Next(v)
+		return build.Plan(v)
+	})
 }
 
 func restoreMostReferrers(w *workStore) {

@@ -28,6 +28,7 @@ import (
 	"github.com/weir-store/weir/worker/cascade"
 	"github.com/weir-store/weir/worker/mail"
 	"github.com/weir-store/weir/worker/notify"
+	"github.com/weir-store/weir/worker/references"
 	"github.com/weir-store/weir/worker/secretscan"
 	"github.com/weir-store/weir/worker/unique"
 )
@@ -138,6 +139,7 @@ func newWorld(t *testing.T, s setting, errorf func(string, ...any)) *world {
 	w.result = result{answers{}, answers{}, map[string]bool{}}
 	log := slog.New(slog.DiscardHandler)
 	w.Lead(notify.Task(w.Gateway, new(notify.Totals), log), secretscan.Task(w.Gateway), unique.Task(w.Gateway), cascade.Task(w.Gateway),
+		references.Task(w.Gateway),
 		mail.Task(w.Gateway, w, mail.Template{From: "weir@example.com", PublicURL: "https://app.example/"}, log))
 	root := w.actor(w.Root)
 	w.sam = w.actor(w.Root)

@@ -133,6 +133,8 @@ func headers() object {
 		"Quota":       describe("the quotas that the call exceeded without being refused", object{"type": "string", "examples": []string{`"members";limit=25`}}),
 		"Replayed":    describe("true if an earlier call with the same idempotency key was applied", object{"type": "string", "enum": []string{"true"}}),
 
+		"Findings": describe("the findings of the call, as a JSON array", object{"type": "string"}),
+
 		"WWW-Authenticate": required(describe("the authentication scheme", object{"type": "string"})),
 		"Accept-Post":      required(describe("the accepted media types", object{"type": "string"})),
 		"Retry-After":      required(describe("the seconds to wait before a retry", object{"type": "integer", "minimum": 0})),
@@ -164,6 +166,9 @@ func answerHeaders(o *op.Operation, created bool) object {
 	}
 	if created {
 		all["Location"] = reference("Location")
+	}
+	if _, empty := o.Result.(op.Nothing); empty && o.HasFindings {
+		all[wire.HeaderFindings] = reference("Findings")
 	}
 	if o.Paged {
 		all["Link"] = reference("Link")

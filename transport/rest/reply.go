@@ -28,6 +28,10 @@ func (e *endpoint) reply(w http.ResponseWriter, r *http.Request, reply *op.Reply
 	}
 
 	if e.nothing || e.status == http.StatusNoContent && (e.operation.Tus || string(reply.Output) == "{}") {
+		if e.operation.HasFindings {
+			wire.SetFindings(h, reply.Output)
+		}
+
 		w.WriteHeader(http.StatusNoContent)
 		return nil
 	}

@@ -15,6 +15,7 @@ var adjustments = map[string]func(*verb){
 	"backup.health":       (*verb).warnOfFindings,
 	"compliance.report":   (*verb).printReportText,
 	"contract.check":      (*verb).checkAllPages,
+	"contract.set":        (*verb).awaitReferences,
 	"deployment.create":   (*verb).awaitDeployment,
 	"deployment.diff":     (*verb).showDifferences,
 	"deployment.rollback": (*verb).awaitDeployment,

@@ -85,18 +85,17 @@ func ownsBoth(tx *op.Tx, h, target *objects.Header) bool {
 func (x *comparison) store(tx *op.Tx, differences []difference) {
 	h, was := x.change.After, &referrer{}
 	if x.before != nil {
-		if r, ok := load(tx, h.ID); ok && r.Version == x.change.Before.Version {
-			was = r
-		}
+		was = currentRow(tx, x.change.Before)
 	}
-	next := &referrer{ID: h.ID, Version: h.Version}
+	next := &referrer{ID: h.ID, Version: h.Version, LinkedLate: was.LinkedLate}
 	for i, diff := range differences {
 		d := &x.declared[i]
 		if d.OnDelete == contract.Keep {
 			continue
 		}
+		x.noteRemovals(tx, d, &diff, was.targetsOf(d))
 		if targets := diff.applyTo(was.targetsOf(d)); len(targets) > 0 {
-			next.Links = append(next.Links, link{ContractID: d.ContractID, Since: d.Since, Path: d.Path, OnDelete: d.OnDelete, Targets: targets})
+			next.Links = append(next.Links, linkOf(d, targets))
 		}
 	}
 	next.charge(tx)

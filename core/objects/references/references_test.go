@@ -7,7 +7,19 @@ import (
 	"github.com/weir-store/weir/tests/testkit/story"
 )
 
+func newStory(t *testing.T, s *testkit.Solo) *story.Store { return story.New(t, s) }
+
+func TestBuilds(t *testing.T) {
+	t.Parallel()
+	story.Run(t, "testdata/builds.txt", newStory)
+}
+
+func TestIgnoredReferrers(t *testing.T) {
+	t.Parallel()
+	story.Run(t, "testdata/ignored.txt", newStory)
+}
+
 func TestTargetsAndDeletions(t *testing.T) {
 	t.Parallel()
-	story.Run(t, "testdata/references.txt", func(t *testing.T, s *testkit.Solo) *story.Store { return story.New(t, s) })
+	story.Run(t, "testdata/references.txt", newStory)
 }

@@ -30,15 +30,22 @@ type referrer struct {
 	OwnerID urn.ID `cbor:"4,keyasint"`
 	Offered bool   `cbor:"5,keyasint,omitempty"`
 	Deleted bool   `cbor:"6,keyasint,omitempty"`
+	// LinkedLate is the last revision at which a build linked a deleted target. A cascade from before skips the object,
+	// since a build deletes nothing.
+	LinkedLate uint64 `cbor:"7,keyasint,omitempty"`
 }
 
-// link has the values of one reference that were set after its declaration.
+// link has the values of one reference that were set after its declaration, or that its build has added.
 type link struct {
 	ContractID urn.ID   `cbor:"1,keyasint"`
 	Since      uint64   `cbor:"2,keyasint"`
 	Path       string   `cbor:"3,keyasint"`
 	OnDelete   string   `cbor:"4,keyasint"`
 	Targets    []urn.ID `cbor:"5,keyasint"`
+}
+
+func linkOf(d *contract.Declared, targets []urn.ID) link {
+	return link{ContractID: d.ContractID, Since: d.Since, Path: d.Path, OnDelete: d.OnDelete, Targets: targets}
 }
 
 func space(id uint16, name string) key.Space {
@@ -93,6 +100,15 @@ func load(v state.View, id urn.ID) (*referrer, bool) {
 	return r, ok
 }
 
+// currentRow returns the row of an object, or an empty one if it has none for the version in a header.
+func currentRow(v state.View, h *objects.Header) *referrer {
+	if r, ok := load(v, h.ID); ok && r.Version == h.Version {
+		return r
+	}
+
+	return &referrer{ID: h.ID, Version: h.Version}
+}
+
 // targetWork is the price of decoding a target and building its key.
 const targetWork = 8 * state.StepWork
 
@@ -142,9 +158,9 @@ func (r *referrer) targetsOf(d *contract.Declared) []urn.ID {
 
 // IsUncovered reports whether the data of an object have an ID at the path of a reference to which its on_delete does
 // not apply, because it was set before the declaration. It returns false if the path is hidden from the caller,
-// and for data that are not the current ones, since the rows have no past.
+// during a build, and for data that are not the current ones, since the rows have no past.
 func IsUncovered(v *op.View, h *objects.Header, data canon.Value, d *contract.Declared) bool {
-	if d.OnDelete == contract.Keep || !takesPart(h) || v.Mask(h.ID).Affects(d.Names) {
+	if d.OnDelete == contract.Keep || !takesPart(h) || v.Mask(h.ID).Affects(d.Names) || isBuilding(v.Now, d) {
 		return false
 	}
 
@@ -152,10 +168,7 @@ func IsUncovered(v *op.View, h *objects.Header, data canon.Value, d *contract.De
 		return false
 	}
 
-	var covered []urn.ID
-	if r, ok := load(v.Now, h.ID); ok && r.Version == h.Version {
-		covered = r.targetsOf(d)
-	}
+	covered := currentRow(v.Now, h).targetsOf(d)
 
 	return slices.ContainsFunc(d.In(data), func(value contract.Occurrence) bool {
 		return value.ID() != "" && !slices.Contains(covered, value.ID())

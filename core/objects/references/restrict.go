@@ -137,6 +137,25 @@ func (r *referrer) restricts(v *op.View, target *objects.Header) (name urn.ID, c
 	return unnamed, true
 }
 
+// Restricting returns the referrers with on_delete restrict that the caller of a query can read, whether or not they
+// count for it. The target can be deleted.
+func Restricting(v *op.View, target *objects.Header) iter.Seq[*objects.Header] {
+	return func(yield func(*objects.Header) bool) {
+		reader := v.WithPublicIn(op.AnyScope)
+		left := rehearsedSearch
+		for r := range byTarget.Under(v.Now, target.ID, contract.Restrict) {
+			h, declared := r.binding(v.Now, target, contract.Restrict)
+			if len(declared) > 0 && isVisible(reader, h, declared) && !yield(h) {
+				return
+			}
+
+			if left--; left == 0 {
+				return
+			}
+		}
+	}
+}
+
 // isVisible reports whether the caller can read an object, and the path of one of some references in it.
 func isVisible(v *op.View, h *objects.Header, declared []contract.Declared) bool {
 	if !v.Decide("read", op.Read, op.Object(h.ID)).Allowed {

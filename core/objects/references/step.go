@@ -101,6 +101,7 @@ func (s *step) examine(c *cascade, p *pending) (done bool) {
 			}
 			p.After, s.progressed = r.ID, true
 			switch h, declared := r.binding(s.tx, target, contract.Cascade); {
+			case r.LinkedLate > p.Revision:
 			case len(declared) == 0 || s.stays(h) || c.ByAgent && tenancy.IsPublished(s.tx, h):
 			case !s.isRestricted(h):
 				s.delete(c, root, h)

@@ -2,48 +2,32 @@ package unique
 
 import (
 	"cmp"
-	"encoding/hex"
-	"math"
 	"slices"
 
 	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/objects/backfill"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/storage/key"
 )
 
-// stepWork limits the planning of one step. An object or a seek costs 1, and each 2 KiB of content 1 more.
-const stepWork = 2000
-
-// Turns selects unfinished work so that organizations take turns, and the builds of each one do too. The zero value is ready.
-type Turns struct {
-	org urn.ID
-	// last is the build that each organization continued last.
-	last map[urn.ID]uint64
+var unfinished = backfill.Queue[Work]{
+	Space: workSpace,
+	Scan:  work.Scan,
+	Place: func(w *Work) (urn.ID, key.Key) { return w.OrgID, work.Key(string(w.OrgID), w.Build) },
 }
+
+// Turns selects unfinished work in turn. The zero value is ready.
+type Turns struct{ backfill.Turns }
 
 // Next returns the work whose turn it is; false if there is none.
-func (t *Turns) Next(v state.View) (*Work, bool) {
-	first, ok := state.First(work.Under(v))
-	if !ok {
-		t.last = nil
-		return nil, false
-	}
-	if w, ok := state.First(work.Scan(v, state.Range{Prefix: work.Key(), After: work.Key(string(t.org), uint64(math.MaxUint64))})); ok {
-		first = w
-	}
-	if w, ok := state.First(work.Scan(v, state.AfterPart(t.last[first.OrgID], workSpace, string(first.OrgID)))); ok {
-		first = w
-	}
-	if t.last == nil {
-		t.last = map[urn.ID]uint64{}
-	}
-	t.org, t.last[first.OrgID] = first.OrgID, first.Build
-	return first, true
-}
+func (t *Turns) Next(v state.View) (*Work, bool) { return unfinished.Next(v, &t.Turns) }
 
-// Plan returns the next step. A build walks the objects as they were when it began, so a transfer cannot move one past its
-// position. v must have a Sealer.
+// Tenant returns the organization of the constraint; empty for the cluster.
+func (w *Work) Tenant() urn.ID { return w.OrgID }
+
+// Plan returns the next step. v must have a Sealer.
 func (w *Work) Plan(v *op.View) (in BuildInput, err error) {
 	in = BuildInput{OrgID: w.OrgID, Build: w.Build, ConstraintID: string(w.ConstraintID), After: w.Position}
 	c, ok := find(v, w.ConstraintID)
@@ -55,58 +39,48 @@ func (w *Work) Plan(v *op.View) (in BuildInput, err error) {
 		in.Review = w.Review
 	}
 
-	v.AtRevision(cmp.Or(in.Review, c.Build), func(began state.View) {
-		v.AtRevision(c.Revision, func(created state.View) {
-			err = (&planner{c: c, v: v, began: began, created: created}).plan(w, &in)
-		})
+	v.AtRevision(c.Revision, func(created state.View) {
+		p := &planner{c: c, v: v, created: created}
+		p.walk = backfill.Walk{View: v, Type: c.Type, OrgID: c.OrgID, Began: cmp.Or(in.Review, c.Build)}
+		in.Next, err = p.walk.Run(w.Position, func(h *objects.Header) (bool, error) { return p.add(h, &in) })
 	})
+
 	return in, err
 }
 
 // planner reads the objects of one step.
 type planner struct {
-	c *Constraint
-	v *op.View
-	// began and created are the states at the start of the build and at the creation of the constraint. They differ after a restart.
-	began, created state.View
-	work           int
+	c    *Constraint
+	v    *op.View
+	walk backfill.Walk
+	// created is the state at the creation of the constraint. A restart begins the build later.
+	created state.View
 }
 
-func (p *planner) plan(w *Work, in *BuildInput) error {
-	for position, h := range objects.OfType(p.began, p.c.Type, p.c.OrgID, w.position()) {
-		if h != nil && !h.IsImport() && h.HomeID == "" {
-			if in.Review == 0 && p.c.OrgID != "" && p.private(h.ID) {
-				in.Items, in.Unreadable = nil, true
-				return nil
-			}
-			if err := p.add(h, in); err != nil {
-				return err
-			}
-		}
-		p.work++
-		if p.work >= stepWork || len(in.Items) == batchSize {
-			in.Next = hex.EncodeToString(position)
-			break
-		}
+// add adds an object to the step if it has values, and reports whether the step ends with it.
+func (p *planner) add(h *objects.Header, in *BuildInput) (full bool, err error) {
+	if in.Review == 0 && p.c.OrgID != "" && p.private(h.ID) {
+		in.Items = nil
+		in.Unreadable = true
+
+		return true, nil
 	}
-	return nil
-}
 
-// add adds an object to the step if it has values.
-func (p *planner) add(h *objects.Header, in *BuildInput) error {
 	if h.Lifecycle != objects.Active {
-		return nil
+		return false, nil
 	}
+
 	if in.Review != 0 {
-		return p.review(h, in)
+		err = p.review(h, in)
+		return len(in.Items) == batchSize, err
 	}
-	content := contentOf(p.v, h)
-	p.work += len(content) >> 11
-	d, err := p.c.digest(p.v, h, content)
+
+	d, err := p.c.digest(p.v, h, p.walk.Content(h.ID, h.Version))
 	if d != (digest{}) {
 		in.Items = append(in.Items, BuildItem{h.ID, h.Version, d})
 	}
-	return err
+
+	return len(in.Items) == batchSize, err
 }
 
 // private reports whether the creator of the constraint could not read the paths of an object that existed at its creation.
@@ -129,30 +103,14 @@ func (p *planner) private(id urn.ID) (private bool) {
 // beforeDeletion returns the last revision before the deletion that was in effect when the constraint was created.
 func (p *planner) beforeDeletion(id urn.ID) uint64 {
 	last := objects.LastDeletion(p.created, id)
-	before, after := uint64(1), p.c.Revision
-	for ; after-before > 1; p.work++ {
-		middle := before + (after-before)/2
-		p.v.AtRevision(middle, func(past state.View) {
-			if objects.LastDeletion(past, id) == last {
-				after = middle
-			} else {
-				before = middle
-			}
-		})
-	}
-	return before
+	isDeleted := func(past state.View) bool { return objects.LastDeletion(past, id) == last }
+
+	return p.walk.FirstRevision(p.c.Revision, isDeleted) - 1
 }
 
 // masked reports whether a redaction rule hides a path of the constraint in an object from the caller.
 func (c *Constraint) masked(v *op.View, object urn.ID) bool {
 	return slices.ContainsFunc(c.Members, v.Mask(object).Affects)
-}
-
-// contentOf returns the content of the version that a header of any time names; nil if it was erased. Only the current state has all versions.
-func contentOf(v *op.View, h *objects.Header) op.JSON {
-	x, _ := objects.FindVersion(v.Now, h.ID, h.Version)
-	content, _, _ := x.Unmasked(v)
-	return content
 }
 
 // Restarts returns a step for each constraint whose digests have another key than the cluster, which was restored with a new

@@ -83,9 +83,7 @@ func (p *planner) review(was *objects.Header, in *BuildInput) error {
 		return nil
 	}
 
-	content := contentOf(p.v, h)
-	p.work += len(content) >> 11
-
+	content := p.walk.Content(h.ID, h.Version)
 	d, err := p.c.valuesDigest(p.v.Sealer, p.c.values(p.v.Now, content))
 	if d.in(p.c.rangeOf(h)) != state.OrZero(byHolder.Find(p.v.Now, p.c.Build, h.ID)).Digest {
 		in.Items = append(in.Items, BuildItem{h.ID, h.Version, d})

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/objects/backfill"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -34,7 +35,7 @@ func (c *Constraint) differsFromRow(v *op.View, h *objects.Header) bool {
 			return false
 		}
 
-		want, _ = c.digest(v, h, contentOf(v, h)) // an error shows as a difference
+		want, _ = c.digest(v, h, backfill.Content(v, h.ID, h.Version)) // an error shows as a difference
 	}
 
 	return stored != want

@@ -84,8 +84,14 @@ func (Contract) Columns() []string {
 	return []string{"type", "org_id", "version", "mode", "status", "edition", "updated_at"}
 }
 
-// ETagVersion returns the version for the ETag header.
-func (c Contract) ETagVersion() uint64 { return c.Version }
+// ETagVersion returns the version for the ETag header. There is none during a build, whose progress has no version.
+func (c Contract) ETagVersion() uint64 {
+	if c.IsBuilding() {
+		return 0
+	}
+
+	return c.Version
+}
 
 var (
 	active = state.IndexOn(key.ContractActive, func(c *Contract) []any { return state.If(c.Status == Active, string(c.OrgID), c.Type) })

@@ -63,6 +63,9 @@ func revert(tx *op.Tx, now, was *Contract) error {
 	if err := now.checkModelKey(tx, "rollback", content.ModelKey); err != nil {
 		return err
 	}
+	if err := now.checkBuilds(tx, content); err != nil {
+		return err
+	}
 	now.appendVersion(tx, content)
 	return nil
 }

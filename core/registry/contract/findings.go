@@ -19,6 +19,10 @@ type Wiring struct {
 	IsUncovered func(v *op.View, h *objects.Header, data canon.Value, d *Declared) bool
 	// Renamed is called when a version has changed the paths of some fields. It gets them as they were and as they are.
 	Renamed func(tx *op.Tx, typ string, changed rename.Fields)
+	// FollowBuilds starts and ends the builds of references with existing: true, after a new version was stored.
+	FollowBuilds func(tx *op.Tx, before, after *Contract)
+	// Progress returns the build of such a reference, as the caller may see it.
+	Progress func(v *op.View, d *Declared, withCounters bool) *ReferenceBuild
 }
 
 // examinedBytes is the part of pageBytes that the findings of one contract take, since they read further rows.
@@ -26,7 +30,7 @@ const examinedBytes = pageBytes / 20
 
 // shown returns the contract as the output of a query.
 func (c *Contract) shown(v *op.View, withFindings bool) Contract {
-	out := *c
+	out := c.withBuilds(v, true)
 	if withFindings {
 		out.SetFindings(state.Wired[Wiring](v.Now).Findings(v, c))
 	}
@@ -34,14 +38,24 @@ func (c *Contract) shown(v *op.View, withFindings bool) Contract {
 	return out
 }
 
-// Uncovered returns the finding for an object for which Wiring.IsUncovered holds.
+// Uncovered returns the finding for an object for which Wiring.IsUncovered holds. referrer is empty if it is not known.
 func (r *ObjectReference) Uncovered(referrer urn.ID, pointer string) op.GuardFinding {
-	const format = "on_delete %s does not apply to the values of %s that were set before its declaration, as in %s"
+	const format = "on_delete %s does not apply to the values of %s that were set before its declaration"
 
-	return op.GuardFinding{
-		Code: "referrers-not-covered", Pointer: pointer, Detail: fmt.Sprintf(format, r.OnDelete, r.Path, referrer),
-		Fix: "in each such object, set the field to null and then back to the ID",
+	x := op.GuardFinding{
+		Code: "referrers-not-covered", Pointer: pointer, Detail: fmt.Sprintf(format, r.OnDelete, r.Path),
+		Fix: "declare the reference with existing: true",
 	}
+
+	if referrer != "" {
+		x.Detail += ", as in " + string(referrer)
+	}
+
+	if r.CoversExisting() {
+		x.Fix = "existing has skipped the value, since a write would have refused it; correct it, or set it to null and back"
+	}
+
+	return x
 }
 
 // hiddenField returns the finding for a path that a check could not validate.

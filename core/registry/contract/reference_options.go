@@ -11,22 +11,6 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
-// The values of ReferenceBuild.Status.
-const (
-	BuildRunning = "building"
-	BuildReady   = "ready"
-	BuildFailed  = "failed"
-)
-
-// ReferenceBuild is the progress with which a reference is applied to existing objects.
-type ReferenceBuild struct {
-	Status    string   `json:"status,omitempty" doc:"building, ready or failed"`
-	Cause     string   `json:"cause,omitempty" doc:"why it failed: archived if the contract was archived first, or unreadable if the content of an object is damaged"`
-	Examined  *uint64  `json:"examined,omitempty" doc:"the number of objects so far; only for cluster administrators, or in an organization for the principal that started the build"`
-	Dangling  *uint64  `json:"dangling,omitempty" doc:"the number of examined objects that have a value without a valid target"`
-	ObjectIDs []urn.ID `json:"object_ids,omitempty" op:"max=20" doc:"some of these objects, as far as you can read them"`
-}
-
 // CoversExisting reports whether the reference has existing: true.
 func (r ObjectReference) CoversExisting() bool { return optional.Or(r.Existing, false) }
 

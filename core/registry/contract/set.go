@@ -153,13 +153,17 @@ func set(tx *op.Tx, in SetInput) (Contract, error) {
 		return Contract{}, err
 	}
 
+	if err := c.checkBuilds(tx, content); err != nil {
+		return Contract{}, err
+	}
+
 	action := "update"
 	if !exists {
 		action, c.ID = "create", tx.NewID(prefix)
 	}
 
 	tx.SetReason(in.Reason)
-	out := c.change(tx, action, content.withEdition(edition))
+	out := c.change(tx, action, content.withEdition(edition)).withBuilds(tx.View(), false)
 	out.RemovedRenames = LostEntries(c.Renamed, out.RenamedFields)
 	out.Warning = c.warnOfTargets(tx, in.References)
 	return out, nil
@@ -230,6 +234,7 @@ func (c *Contract) appendVersion(tx *op.Tx, content Content) *Contract {
 	if changed := rename.Changed(c.RenamedFields, next.RenamedFields); changed != nil {
 		state.Wired[Wiring](tx).Renamed(tx, c.Type, changed)
 	}
+	followBuilds(tx, c, &next)
 	return &next
 }
 

@@ -9,7 +9,8 @@
 //
 // PACKAGE is a manifest, followed by the requests of its module, each after " | ". The operation "start" installs it, grants all and
 // activates it. The other lines are "wait DURATION", "seal", "flush" (commits denials), "copy", "retain", "index" (builds unique constraints),
-// "cascade" (deletes referrers), "login NAME" (makes the token in $NAME a caller) and "erase NAME".
+// "link" (builds references), "cascade" (deletes referrers), "login NAME" (makes the token in $NAME a caller)
+// and "erase NAME".
 package story
 
 import (
@@ -39,6 +40,7 @@ import (
 	"github.com/weir-store/weir/worker/cascade"
 	"github.com/weir-store/weir/worker/erasure"
 	"github.com/weir-store/weir/worker/plugin/archive"
+	"github.com/weir-store/weir/worker/references"
 	"github.com/weir-store/weir/worker/retention"
 	"github.com/weir-store/weir/worker/unique"
 )
@@ -138,6 +140,8 @@ func (s *Store) Play(script string) (output []byte) {
 				more, err = unique.Step(s.tb.Context(), s.Solo.Gateway, turns)
 				s.must(err)
 			}
+		case "link":
+			s.link()
 		case "cascade":
 			s.cascade()
 		case "login":
@@ -186,6 +190,15 @@ func (s *Store) erase(name string) {
 		s.must(errors.Join(err, retention.Sweep(s.tb.Context(), s.Solo.Gateway)))
 	}
 	s.Play(`root erasure.get {"id":"$erasure"} -> status=erased`)
+}
+
+func (s *Store) link() {
+	s.tb.Helper()
+	for turns, more := new(references.Turns), true; more; {
+		var err error
+		more, err = references.Step(s.tb.Context(), s.Solo.Gateway, turns)
+		s.must(err)
+	}
 }
 
 func (s *Store) cascade() {

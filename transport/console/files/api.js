@@ -217,7 +217,8 @@ export async function send(name, input, options, read) {
  */
 export function call(name, input = {}, options = {}) {
   return send(name, input, options, async (response) => {
-    const text = (await response.text()) || "null";
+    const findings = response.headers.get("Weir-Findings"); // of a response without a body
+    const text = (await response.text()) || (findings ? `{"findings":${findings}}` : "null");
     return /^(access|audit|cluster|event)\./.test(name) ? JSON.parse(text) : parse(text);
   });
 }

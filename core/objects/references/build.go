@@ -1,0 +1,174 @@
+package references
+
+import (
+	"slices"
+
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/registry/contract"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// maxSamples is the number of objects with dangling references whose IDs a build keeps.
+const maxSamples = 20
+
+// Build is the progress with which a reference with existing: true is applied to the objects from before it.
+type Build struct {
+	ContractID urn.ID `cbor:"1,keyasint"`
+	Path       string `cbor:"2,keyasint"`
+	// OrgID and Type are those of the contract.
+	OrgID urn.ID `cbor:"3,keyasint,omitempty"`
+	Type  string `cbor:"4,keyasint"`
+	// Revision is the revision at which the build began. It distinguishes the builds of one reference.
+	Revision  uint64 `cbor:"5,keyasint"`
+	StartedBy urn.ID `cbor:"6,keyasint"`
+	Status    string `cbor:"7,keyasint"`
+	Cause     string `cbor:"8,keyasint,omitempty"`
+	// Position is where the last step ended; see backfill.Walk.
+	Position string `cbor:"9,keyasint,omitempty"`
+	// Removals counts the writes that may have removed a value which the build had yet to reach.
+	Removals uint64 `cbor:"10,keyasint,omitempty"`
+	Counters
+}
+
+// Counters describe the active objects that a build or one of its steps has examined. For the contract of an
+// organization, they cover only the objects that the principal who started the build can read.
+type Counters struct {
+	Examined uint64 `cbor:"11,keyasint,omitempty" json:"examined,omitempty" doc:"the number of active objects"`
+	Dangling uint64 `cbor:"12,keyasint,omitempty" json:"dangling,omitempty" doc:"those that have a value without a valid target"`
+
+	Samples []urn.ID `cbor:"13,keyasint,omitempty" json:"samples,omitempty" op:"max=20" doc:"the first of these"`
+}
+
+func (c *Counters) add(more Counters) {
+	c.Examined += more.Examined
+	c.Dangling += more.Dangling
+	c.Samples = append(c.Samples, more.Samples[:min(len(more.Samples), maxSamples-len(c.Samples))]...)
+}
+
+// running lists the builds that have work left.
+var running = state.IndexOn(space(0xE3C6, "reference_build_running"), func(b *Build) []any {
+	return state.If(b.Status == contract.BuildRunning, string(b.OrgID), b.ContractID, b.Path)
+})
+
+var builds = state.TableOn(space(0xE3C5, "reference_build"), func(b *Build) []any {
+	return []any{b.ContractID, b.Path}
+}, running)
+
+func findBuild(v state.View, contractID urn.ID, path string) (*Build, bool) {
+	state.Charge(v, state.RecordWork)
+	return builds.Find(v, contractID, path)
+}
+
+// FollowBuilds is contract.Wiring.FollowBuilds. The links of a build that ends early stay valid.
+func FollowBuilds(tx *op.Tx, before, after *contract.Contract) {
+	for _, was := range before.References {
+		b, ok := findBuild(tx, after.ID, was.Path)
+		stays := func(r contract.ObjectReference) bool { return r.Path == was.Path && r.CoversExisting() }
+		switch {
+		case !ok:
+		case !slices.ContainsFunc(after.References, stays):
+			builds.Delete(tx.Tx, builds.Key(b.ContractID, b.Path))
+		case after.Status != contract.Active && b.Status == contract.BuildRunning:
+			b.end(tx, contract.CauseArchived)
+		}
+	}
+
+	for _, r := range after.References {
+		if before.StartsBuild(&after.Content, r) {
+			startBuild(tx, after, r.Path)
+		}
+	}
+}
+
+func startBuild(tx *op.Tx, c *contract.Contract, path string) {
+	state.Charge(tx, 2*state.RecordWork)
+	b := &Build{
+		ContractID: c.ID, Path: path, OrgID: c.OrgID, Type: c.Type,
+		Revision: tx.Revision(), StartedBy: tx.Caller.ID, Status: contract.BuildRunning,
+	}
+
+	// An organization must not learn whether others use the type.
+	if _, used := objects.FindType(tx, c.Type); !used && c.OrgID == "" {
+		b.Status = contract.BuildReady
+	}
+
+	builds.Put(tx.Tx, b)
+}
+
+// end stores the build as failed with a cause, or else as ready.
+func (b *Build) end(tx *op.Tx, cause string) {
+	b.Status = contract.BuildReady
+	if cause != "" {
+		b.Status = contract.BuildFailed
+	}
+
+	b.Cause = cause
+	b.Position = ""
+	builds.Put(tx.Tx, b)
+}
+
+// Progress is contract.Wiring.Progress. The counters depend on private content, so few callers get them.
+func Progress(v *op.View, d *contract.Declared, withCounters bool) *contract.ReferenceBuild {
+	b, ok := findBuild(v.Now, d.ContractID, d.Path)
+	if !ok {
+		return nil
+	}
+
+	out := &contract.ReferenceBuild{Status: b.Status, Cause: b.Cause}
+	if !withCounters || !b.showsCounters(&v.Caller) {
+		return out
+	}
+
+	out.Examined = &b.Examined
+	out.Dangling = &b.Dangling
+	for _, id := range b.Samples {
+		h, ok := objects.Find(v.Now, id)
+		if ok && h.Lifecycle == objects.Active && objects.HasReadScope(v, id) && isVisible(v, h, []contract.Declared{*d}) {
+			h.AuditTested(v)
+			out.ObjectIDs = append(out.ObjectIDs, id)
+		}
+	}
+
+	return out
+}
+
+func (b *Build) showsCounters(caller *op.Caller) bool {
+	if b.OrgID == "" {
+		return caller.Holds(op.Administer) && caller.OrgID == ""
+	}
+
+	return caller.ID == b.StartedBy
+}
+
+// IsComplete reports whether a build has linked all earlier values of a reference.
+func IsComplete(v state.View, d *contract.Declared) bool {
+	b, ok := findBuild(v, d.ContractID, d.Path)
+	return ok && b.Status == contract.BuildReady && b.Dangling == 0
+}
+
+// isBuilding reports whether a build of a reference has work left.
+func isBuilding(v state.View, d *contract.Declared) bool {
+	return d.CoversExisting() && state.OrZero(findBuild(v, d.ContractID, d.Path)).Status == contract.BuildRunning
+}
+
+// noteRemovals outdates the step that the leader may be planning, if a change can have removed a value without a link.
+// An object has a finite number of such values, so objects that change all the time cannot keep a build from ending.
+func (x *comparison) noteRemovals(tx *op.Tx, d *contract.Declared, diff *difference, linked []urn.ID) {
+	if !d.CoversExisting() || x.change.Before == nil {
+		return
+	}
+
+	// These changes can link an unchanged value, and a later one can remove it.
+	relinks := x.before == nil || (x.named != nil && len(diff.Added) > 0)
+	isUnlinked := func(id [16]byte) bool { return !slices.Contains(linked, objectID(id)) }
+	if !relinks && !slices.ContainsFunc(diff.Removed, isUnlinked) {
+		return
+	}
+
+	if b, ok := findBuild(tx, d.ContractID, d.Path); ok && b.Status == contract.BuildRunning {
+		b.Removals++
+		builds.Put(tx.Tx, b)
+	}
+}

@@ -1,0 +1,108 @@
+package references
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/weir-store/weir/core/identity"
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/registry/contract"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// No check has seen the values from before a declaration, so any user can have stored any ID. A build links only those
+// that a write would have accepted.
+
+// couldBeSet reports whether the owner of a referrer could set a value now, or its author could when it wrote it. The
+// second case covers editors, deleted targets, and owners that are suspended or have left the organization.
+func (p *planner) couldBeSet(h, target *objects.Header) bool {
+	v := p.walk.View
+	owner := viewOf(v, h.OwnerID)
+	_, byOwner := p.declared.Target(owner, target.ID, h.OrgID)
+	byOwner = byOwner && h.Accepted(v, v.Time) && p.meetsOwned(v, v.Time, h.OwnerID, h.ID, target.ID)
+
+	cascades := p.declared.OnDelete == contract.Cascade
+	if byOwner && !cascades {
+		return true
+	}
+
+	x := p.versionThatSet(h, target.ID)
+	author := cmp.Or(x.OnBehalfOf, x.CreatedBy)
+
+	// Otherwise an editor could delete the object by deleting a target of its own.
+	needsDelete := cascades && x.Number > 1 && author != h.OwnerID
+	if byOwner && !needsDelete {
+		return true
+	}
+
+	allowed := false
+	v.AtRevision(p.revisionOf(x), func(then state.View) {
+		may := func(action string, need op.Level, id urn.ID) bool {
+			return viewOf(v, author).DecideAt(then, x.CreatedAt, action, need, op.Object(id)).Allowed
+		}
+
+		if principal, ok := identity.Find(then, author); ok && principal.Holds(then, x.CreatedAt, op.WriteData) {
+			allowed = byOwner || p.meetsOwned(then, x.CreatedAt, h.OwnerID, h.ID, target.ID) // it acts as any owner
+			return
+		}
+
+		allowed = byOwner || (may("read", op.Read, target.ID) && p.meetsOwned(then, x.CreatedAt, author, h.ID, target.ID))
+		allowed = allowed && (!needsDelete || may("delete", op.Admin, h.ID))
+	})
+
+	return allowed
+}
+
+// viewOf returns the view of a task for a principal, with public access.
+func viewOf(v *op.View, principal urn.ID) *op.View {
+	as := v.WithPublicIn(op.AnyScope)
+	as.Caller = op.Caller{ID: principal}
+	as.IgnoresBlocks = true
+
+	return as
+}
+
+// meetsOwned reports whether the reference lacks owned, or a principal owns some objects in a state.
+func (p *planner) meetsOwned(v state.View, at state.Time, principal urn.ID, ids ...urn.ID) bool {
+	return !p.declared.Owned || !slices.ContainsFunc(ids, func(id urn.ID) bool {
+		h, ok := objects.Find(v, id)
+		return !ok || h.OwnerID != principal || !h.Accepted(v, at)
+	})
+}
+
+// versionThatSet returns a version that has a current value of an object, and follows none that has it. That is the
+// first version for most objects. For others it bisects the history.
+func (p *planner) versionThatSet(h *objects.Header, target urn.ID) *objects.Version {
+	has := func(version uint64) bool {
+		p.walk.Charge(1)
+		values, _ := p.valuesIn(h.ID, version)
+
+		return slices.ContainsFunc(values, func(value contract.Occurrence) bool { return value.ID() == target })
+	}
+
+	without, with := uint64(1), h.Version
+	if with > 1 && has(1) {
+		with = 1
+	}
+
+	for with-without > 1 {
+		if middle := without + (with-without)/2; has(middle) {
+			with = middle
+		} else {
+			without = middle
+		}
+	}
+
+	x, _ := objects.FindVersion(p.walk.View, h.ID, with) // has or visit has read it
+
+	return x
+}
+
+// revisionOf returns the revision of the command that wrote a version.
+func (p *planner) revisionOf(x *objects.Version) uint64 {
+	return p.walk.FirstRevision(p.walk.View.Revision(), func(past state.View) bool {
+		return state.OrZero(objects.Find(past, x.ObjectID)).Version >= x.Number
+	})
+}

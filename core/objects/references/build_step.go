@@ -1,0 +1,133 @@
+package references
+
+import (
+	"slices"
+
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/registry/contract"
+	"github.com/weir-store/weir/core/rename"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// BuildInput is one step of a build.
+type BuildInput struct {
+	ContractID urn.ID `json:"contract_id" op:"required,id=ctr" doc:"the contract"`
+	Path       string `json:"path" op:"required" doc:"the path of the reference"`
+	Build      uint64 `json:"build" op:"required" doc:"the revision at which the build began"`
+	Version    uint64 `json:"version" op:"required" doc:"the version of the contract for which the step was planned"`
+	Aliases    string `json:"aliases,omitempty" doc:"the other paths of the field then, which the contract of the cluster decides"`
+	Removals   uint64 `json:"removals,omitempty" doc:"the number of removed values at that time"`
+	After      string `json:"after,omitempty" doc:"the position at which the step begins"`
+	Next       string `json:"next,omitempty" doc:"the position at which it ends; absent for the last step"`
+	Unreadable bool   `json:"unreadable,omitempty" doc:"the content of an object is damaged"`
+
+	Items []BuildItem `json:"items,omitempty" op:"max=500" doc:"the objects that get links"`
+	Counters
+}
+
+// BuildItem has the values of one object that a step links.
+type BuildItem struct {
+	ID      urn.ID   `json:"id" op:"required,id=obj" doc:"the object"`
+	Version uint64   `json:"version" op:"required" doc:"the version that has the values"`
+	Targets []urn.ID `json:"targets" op:"required,max=100,id=obj" doc:"the values"`
+}
+
+var linksStay = fault.Reason("reference-build-final", "a build changes no object; change the contract instead")
+
+// BuildStep applies a step that the leader has planned. A step that does not continue the stored progress changes
+// nothing.
+var BuildStep = op.NewCommand(contract.Ops, op.Spec[BuildInput, op.Nothing]{
+	Name:    "build",
+	Since:   feature.ReferenceOptions,
+	Summary: "Apply a reference to some existing objects.",
+	Access:  op.Internal("update"),
+	Example: BuildInput{ContractID: "ctr_01890a5d0c1e7000a000000000000001", Path: "data.customer", Build: 1, Version: 1},
+	Undo:    op.Final(linksStay),
+	Growth:  true,
+}, func(tx *op.Tx, in BuildInput) (op.Nothing, error) {
+	b, ok := findBuild(tx, in.ContractID, in.Path)
+	if !ok || b.Status != contract.BuildRunning || b.Revision != in.Build || b.Position != in.After {
+		return op.Nothing{}, nil
+	}
+
+	if d, version := b.declaration(tx); version == in.Version && rename.Field(d.Aliases).Key() == in.Aliases {
+		b.advance(tx, d, &in)
+	}
+
+	return op.Nothing{}, nil
+})
+
+// declaration returns the reference of a running build, and the version of its contract.
+func (b *Build) declaration(v state.View) (d *contract.Declared, version uint64) {
+	c, _ := contract.FindActive(v, b.Type, b.OrgID) // FollowBuilds ends the build with its reference
+	at := slices.IndexFunc(c.References, func(r contract.ObjectReference) bool { return r.Path == b.Path })
+
+	return new(c.Declare(v, c.References[at])), c.Version
+}
+
+// advance links the objects of a step. If a write may have removed a planned value, it keeps the position, so that the
+// leader plans the remaining objects again.
+func (b *Build) advance(tx *op.Tx, d *contract.Declared, in *BuildInput) {
+	outdated := false
+	for _, item := range in.Items {
+		state.Charge(tx, state.RecordWork)
+		h, ok := objects.Find(tx, item.ID)
+		switch {
+		case !ok || !takesPart(h) || h.ErasedAt != 0:
+		case h.Version != item.Version && b.Removals != in.Removals:
+			outdated = true
+		default:
+			addLinks(tx, h, d, item.Targets)
+		}
+	}
+
+	if outdated {
+		return
+	}
+
+	b.add(in.Counters)
+	if in.Unreadable {
+		b.Cause = contract.CauseUnreadable // the other objects still get their links
+	}
+
+	if in.Next == "" {
+		b.end(tx, b.Cause)
+		return
+	}
+
+	b.Position = in.Next
+	builds.Put(tx.Tx, b)
+}
+
+// addLinks adds some targets of a reference to the row of an object.
+func addLinks(tx *op.Tx, h *objects.Header, d *contract.Declared, targets []urn.ID) {
+	r := currentRow(tx, h)
+	for _, id := range targets {
+		state.Charge(tx, state.RecordWork)
+		if d.OnDelete == contract.Cascade && state.OrZero(objects.Find(tx, id)).Lifecycle != objects.Active {
+			r.LinkedLate = tx.Revision()
+		}
+	}
+
+	targets = slices.Concat(r.targetsOf(d), targets)
+	slices.Sort(targets)
+	added := linkOf(d, slices.Compact(targets))
+
+	// The link of the previous declaration stays for a rollback of the contract. Older ones would fill the row.
+	isOfPath := func(l link) bool { return l.ContractID == d.ContractID && l.Path == added.Path }
+	var previous uint64
+	for _, l := range r.Links {
+		if isOfPath(l) && l.Since != d.Since {
+			previous = max(previous, l.Since)
+		}
+	}
+
+	r.Links = slices.DeleteFunc(r.Links, func(l link) bool { return isOfPath(l) && l.Since != previous })
+	r.Links = append(r.Links, added)
+	r.charge(tx)
+	r.store(tx, h)
+}

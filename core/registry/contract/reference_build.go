@@ -1,0 +1,132 @@
+package contract
+
+import (
+	"slices"
+
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/rename"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// The values of ReferenceBuild.Status and ReferenceBuild.Cause.
+const (
+	BuildRunning = "building"
+	BuildReady   = "ready"
+	BuildFailed  = "failed"
+
+	CauseArchived   = "archived"
+	CauseUnreadable = "unreadable"
+)
+
+// ReferenceBuild is the progress with which a reference is applied to existing objects.
+type ReferenceBuild struct {
+	Status    string   `json:"status,omitempty" doc:"building, ready or failed"`
+	Cause     string   `json:"cause,omitempty" doc:"why it failed: archived if the contract was archived first, or unreadable if the content of an object is damaged"`
+	Examined  *uint64  `json:"examined,omitempty" doc:"the number of active objects so far; only for cluster administrators, or in an organization for the principal that started the build"`
+	Dangling  *uint64  `json:"dangling,omitempty" doc:"the number of examined objects that have a value without a valid target"`
+	ObjectIDs []urn.ID `json:"object_ids,omitempty" op:"max=20" doc:"some of these objects, as far as you can read them"`
+}
+
+// StartsBuild reports whether a reference of the next version of the contract needs a new build. Objects change
+// without a check while a reference is not in effect, so an earlier build no longer counts then. Nor has it read the
+// paths that a rename adds.
+func (c *Contract) StartsBuild(next *Content, r ObjectReference) bool {
+	if next.Status != Active || !r.CoversExisting() {
+		return false
+	}
+
+	isNew := func(path rename.Path) bool { return !c.RenamedFields.Of(r.Names).Has(path) }
+	continues := func(was ObjectReference) bool {
+		return was.CoversExisting() && was.Since == r.Since && r.declaresAlike(was)
+	}
+
+	return c.Status != Active || !slices.ContainsFunc(c.References, continues) ||
+		slices.ContainsFunc(next.RenamedFields.Aliases(r.Names), isNew)
+}
+
+var cascadeNeedsData = fault.Reason("contract-cascade-needs-data-write",
+	"a cascade with existing lets users delete objects whose owners have not agreed to that, so it requires the permission data.write; "+
+		"ask for it, or set existing to false")
+
+// checkBuilds returns an error if some content would apply a cascade to existing objects, and the caller may not change
+// all data. Only cluster administrators may learn that a type has no objects, so only they need no permission for it.
+func (c *Contract) checkBuilds(tx *op.Tx, next Content) error {
+	startsCascade := func(r ObjectReference) bool { return r.OnDelete == Cascade && c.StartsBuild(&next, r) }
+	if !slices.ContainsFunc(next.References, startsCascade) {
+		return nil
+	}
+
+	if c.OrgID != "" && !tx.Caller.Holds(op.Administer) && !OwnsOrg(tx.View(), c.OrgID) {
+		return fault.New(fault.PermissionDenied, "%s", onlyOwnersCascade)
+	}
+
+	if tx.Caller.Holds(op.WriteData) || (c.OrgID == "" && !MayHaveObjects(tx, c.Type)) {
+		return nil
+	}
+
+	return fault.New(fault.PermissionDenied, "%s", cascadeNeedsData).
+		With("missing_permissions", []string{string(op.WriteData)})
+}
+
+// searchedOwners is the number of owners among which MayHaveObjects searches.
+const searchedOwners = 200
+
+// MayHaveObjects returns false if it is sure that no object of the cluster has a type, not even a deleted one.
+func MayHaveObjects(v state.View, typ string) bool {
+	state.Charge(v, state.RecordWork)
+	if _, known := objects.FindType(v, typ); !known {
+		return false
+	}
+
+	seeks := 0 // the type can be known because it was configured
+	for _, h := range objects.OfType(v, typ, "", nil) {
+		state.Charge(v, 2*state.RecordWork)
+		if seeks++; h != nil || seeks > 2*searchedOwners {
+			return true
+		}
+	}
+
+	return false
+}
+
+// followBuilds starts and ends the builds of references after a change of a contract.
+func followBuilds(tx *op.Tx, before, after *Contract) {
+	if before.hasBuilds() || after.hasBuilds() {
+		state.Wired[Wiring](tx).FollowBuilds(tx, before, after)
+	}
+}
+
+func (c *Contract) hasBuilds() bool {
+	return slices.ContainsFunc(c.References, ObjectReference.CoversExisting)
+}
+
+// withBuilds returns the contract with the progress of its references. Builds have no history, so earlier versions and
+// earlier states have none.
+func (c Contract) withBuilds(v *op.View, withCounters bool) Contract {
+	if !c.hasBuilds() || v.Past() {
+		return c
+	}
+
+	if newest, _ := contracts.Get(v, keyOf(c.OrgID, c.Type)); newest.Version != c.Version {
+		return c
+	}
+
+	c.References = slices.Clone(c.References) // the row is cached
+	for i := range c.References {
+		if r := &c.References[i]; r.CoversExisting() {
+			r.Build = state.Wired[Wiring](v.Now).Progress(v, new(c.Declare(v, *r)), withCounters)
+		}
+	}
+
+	return c
+}
+
+// IsBuilding reports whether an output shows a build that has not ended.
+func (c *Contract) IsBuilding() bool {
+	return slices.ContainsFunc(c.References, func(r ObjectReference) bool {
+		return r.Build != nil && r.Build.Status == BuildRunning
+	})
+}
