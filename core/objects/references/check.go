@@ -28,7 +28,7 @@ func Check(tx *op.Tx, c *objects.Mutation) error {
 		}
 	}
 	if takesPart(c.After) {
-		x.store(tx, differences)
+		return x.store(tx, differences)
 	}
 	return nil
 }
@@ -82,7 +82,7 @@ func ownsBoth(tx *op.Tx, h, target *objects.Header) bool {
 }
 
 // store applies the differences to the row of the object. It drops the links of references that are no longer declared.
-func (x *comparison) store(tx *op.Tx, differences []difference) {
+func (x *comparison) store(tx *op.Tx, differences []difference) error {
 	h, was := x.change.After, &referrer{}
 	if x.before != nil {
 		was = currentRow(tx, x.change.Before)
@@ -94,12 +94,17 @@ func (x *comparison) store(tx *op.Tx, differences []difference) {
 			continue
 		}
 		x.noteRemovals(tx, d, &diff, was.targetsOf(d))
-		if targets := diff.applyTo(was.targetsOf(d)); len(targets) > 0 {
+		kept, err := x.keptTargets(tx, was, d)
+		if err != nil {
+			return err
+		}
+		if targets := diff.applyTo(kept); len(targets) > 0 {
 			next.Links = append(next.Links, linkOf(d, targets))
 		}
 	}
 	next.charge(tx)
 	next.store(tx, h)
+	return nil
 }
 
 // applyTo returns the sorted targets after the change.

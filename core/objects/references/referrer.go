@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/objects/change"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/registry/contract"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
@@ -42,6 +43,8 @@ type link struct {
 	Path       string   `cbor:"3,keyasint"`
 	OnDelete   string   `cbor:"4,keyasint"`
 	Targets    []urn.ID `cbor:"5,keyasint"`
+	// Paths are the paths at which the targets were read, unless that is Path alone.
+	Paths []string `cbor:"12,keyasint,omitempty"`
 }
 
 func linkOf(d *contract.Declared, targets []urn.ID) link {
@@ -148,12 +151,22 @@ func (r *referrer) store(tx *op.Tx, h *objects.Header) {
 
 // targetsOf returns the values of a declared reference.
 func (r *referrer) targetsOf(d *contract.Declared) []urn.ID {
-	for _, l := range r.Links {
-		if l.ContractID == d.ContractID && l.Since == d.Since && l.Path == d.Path {
-			return l.Targets
-		}
+	l, _ := slicesx.Find(r.Links, func(l link) bool { return l.belongsTo(d) })
+	return l.Targets
+}
+
+func (l *link) belongsTo(d *contract.Declared) bool {
+	return l.ContractID == d.ContractID && l.Since == d.Since && l.Path == d.DeclaredPath()
+}
+
+// newLink returns the link with the current values of a reference.
+func newLink(d *contract.Declared, targets []urn.ID) link {
+	l := link{ContractID: d.ContractID, Since: d.Since, Path: d.DeclaredPath(), OnDelete: d.OnDelete, Targets: targets}
+	if d.Aliases != nil || d.FirstPath != "" {
+		l.Paths = d.Paths()
 	}
-	return nil
+
+	return l
 }
 
 // IsUncovered reports whether the data of an object have an ID at the path of a reference to which its on_delete does

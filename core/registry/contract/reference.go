@@ -35,6 +35,8 @@ type ObjectReference struct {
 	Names []string `cbor:"5,keyasint" json:"-"`
 	// Since is the version of the contract that has declared this path with this type and this OnDelete.
 	Since uint64 `cbor:"6,keyasint" json:"-"`
+	// FirstPath is the path in that version, if the reference has since moved to another path of a renamed field.
+	FirstPath string `cbor:"16,keyasint,omitempty" json:"-"`
 
 	// Existing and AllReferrers are stored as true or nil. In an input, nil keeps the stored value.
 	Existing     *bool `cbor:"7,keyasint,omitempty" json:"existing,omitempty" doc:"apply the reference to existing objects too, in the background; a cascade needs the permission data.write; absent keeps the stored value"`
@@ -62,7 +64,8 @@ func ReferencesOf(v state.View, typ string, org urn.ID) (all []Declared) {
 }
 
 // nextReferences returns the references of the version that a call of Set appends. One that is unchanged keeps its Since.
-func (c *Contract) nextReferences(in SetInput) (next []ObjectReference, _ *fault.Fault) {
+// So does one that moves to another path of its field, by the entries before or after the call.
+func (c *Contract) nextReferences(in SetInput, renames ...rename.Fields) (next []ObjectReference, _ *fault.Fault) {
 	if in.References == nil {
 		return c.References, nil
 	}
@@ -76,18 +79,16 @@ func (c *Contract) nextReferences(in SetInput) (next []ObjectReference, _ *fault
 			return nil, fault.Invalid(at+"/path", "is the path of an earlier reference; declare each path once")
 		}
 
-		was := ObjectReference{Since: c.Version + 1}
-		if i := slices.IndexFunc(c.References, r.declaresAlike); i >= 0 {
-			was = c.References[i]
-		}
-
-		r.Since = was.Since
-		if f := r.setOptions(at, &was, c.OrgID); f != nil {
-			return nil, f
-		}
-
 		next = append(next, r)
 	}
+
+	for i, was := range c.predecessors(next, renames) {
+		next[i].succeed(was)
+		if f := next[i].setOptions("/references/"+strconv.Itoa(i), &was, c.OrgID); f != nil {
+			return nil, f
+		}
+	}
+
 	return next, nil
 }
 

@@ -151,23 +151,18 @@ func isInCycle(stored map[string]string, start string) bool {
 	return false
 }
 
-// setRenamed adds the entries to the content of the version that a call of Set appends.
-func (c *Contract) setRenamed(in SetInput, next *Content) (f *fault.Fault) {
+// nextRenamed returns the entries of the version that a call of Set appends, and their fields.
+func (c *Contract) nextRenamed(in SetInput) (map[string]string, rename.Fields, *fault.Fault) {
 	if in.Renamed == nil {
-		next.Renamed = c.Renamed
-		next.RenamedFields = c.RenamedFields
-
-		return nil
+		return c.Renamed, c.RenamedFields, nil
 	}
 
 	if c.OrgID != "" && len(in.Renamed) > 0 {
-		return fault.Invalid("/renamed", "is only for the contracts of the cluster, whose entries also apply to the "+
-			"guards of organizations; ask a cluster administrator")
+		return nil, nil, fault.Invalid("/renamed", "is only for the contracts of the cluster, whose entries also "+
+			"apply to the guards of organizations; ask a cluster administrator")
 	}
 
-	next.Renamed, next.RenamedFields, f = ParseRenamed(in.Renamed)
-
-	return f
+	return ParseRenamed(in.Renamed)
 }
 
 // LostEntries returns the stored entries whose two paths are not one field among some others; nil if there are none.

@@ -126,7 +126,12 @@ func set(tx *op.Tx, in SetInput) (Contract, error) {
 		}
 	}
 
-	references, f := c.nextReferences(in)
+	entries, renamed, f := c.nextRenamed(in)
+	if f != nil {
+		return Contract{}, f
+	}
+
+	references, f := c.nextReferences(in, renamed, RenamedFields(tx, c.Type))
 	if f != nil {
 		return Contract{}, f
 	}
@@ -139,14 +144,11 @@ func set(tx *op.Tx, in SetInput) (Contract, error) {
 	content := Content{
 		Schema: in.Schema, Mode: cmp.Or(in.Mode, ModeEnforce), Formats: cmp.Or(in.Formats, FormatsAssert), Description: in.Description, Status: Active,
 		References: references, FieldOrder: order,
+		Renamed: entries, RenamedFields: renamed,
 	}
 
 	if err := c.addModelFields(tx, in, &content); err != nil {
 		return Contract{}, err
-	}
-
-	if f := c.setRenamed(in, &content); f != nil {
-		return Contract{}, f
 	}
 
 	if err := c.checkCascades(tx, content); err != nil {
