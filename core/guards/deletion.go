@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/weir-store/weir/core/audit/reads"
 	"github.com/weir-store/weir/core/environments/branch"
@@ -12,6 +13,7 @@ import (
 	"github.com/weir-store/weir/core/objects/search"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/registry/contract"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/temporal"
 	"github.com/weir-store/weir/core/urn"
@@ -157,7 +159,8 @@ func ignoredReferrer(v *op.View, target *objects.Header) (referrer urn.ID, fix s
 // searchReferrer returns a referrer from the caller's list of objects, which also has the values without a link.
 func (r *restriction) searchReferrer(v *op.View, target urn.ID) urn.ID {
 	in := objects.ListInput{Type: r.contract.Type, Paging: op.Paging{Limit: reportedDeletions}}
-	in.Filter = fmt.Sprintf("%s = '%s'", r.Path, target)
+	refersAt := func(path string) string { return fmt.Sprintf("%s = '%s'", path, target) }
+	in.Filter = strings.Join(slicesx.Map(r.Paths(), refersAt), " OR ")
 	for _, names := range r.Aliases {
 		in.Filter += fmt.Sprintf(" OR %s = '%s'", append(search.Path{search.Data}, names...), target)
 	}

@@ -36,7 +36,10 @@ func existingObjects(v *op.View, c *contract.Contract) iter.Seq2[*objects.Header
 
 // ofEarlierReferrers returns a finding for each reference whose on_delete does not apply to an existing value.
 func ofEarlierReferrers(v *op.View, c *contract.Contract) (found []finding) {
-	if !slices.ContainsFunc(c.References, awaitsNewValues) {
+	mayOmit := func(r contract.ObjectReference) bool {
+		return awaitsNewValues(r) || (r.OnDelete != contract.Keep && references.PredatesRename(v, new(c.Declare(v, r))))
+	}
+	if !slices.ContainsFunc(c.References, mayOmit) {
 		return nil
 	}
 
@@ -44,7 +47,7 @@ func ofEarlierReferrers(v *op.View, c *contract.Contract) (found []finding) {
 	for h, data := range existingObjects(v, c) {
 		for i, r := range c.References {
 			d := c.Declare(v, r)
-			if !reported[i] && awaitsNewValues(r) && references.IsUncovered(v, h, data, &d) {
+			if !reported[i] && mayOmit(r) && references.IsUncovered(v, h, data, &d) {
 				reported[i] = true
 				found = append(found, r.Uncovered(h.ID, "/references/"+strconv.Itoa(i)+"/on_delete"))
 			}

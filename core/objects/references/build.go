@@ -6,6 +6,7 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/registry/contract"
+	"github.com/weir-store/weir/core/rename"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -29,6 +30,8 @@ type Build struct {
 	Position string `cbor:"9,keyasint,omitempty"`
 	// Removals counts the writes that may have removed a value which the build had yet to reach.
 	Removals uint64 `cbor:"10,keyasint,omitempty"`
+	// Aliases are the other paths that the field had when the build began.
+	Aliases rename.Field `cbor:"20,keyasint,omitempty"`
 	Counters
 }
 
@@ -77,15 +80,15 @@ func FollowBuilds(tx *op.Tx, before, after *contract.Contract) {
 
 	for _, r := range after.References {
 		if before.StartsBuild(&after.Content, r) {
-			startBuild(tx, after, r.Path)
+			startBuild(tx, after, after.Declare(tx, r))
 		}
 	}
 }
 
-func startBuild(tx *op.Tx, c *contract.Contract, path string) {
+func startBuild(tx *op.Tx, c *contract.Contract, d contract.Declared) {
 	state.Charge(tx, 2*state.RecordWork)
 	b := &Build{
-		ContractID: c.ID, Path: path, OrgID: c.OrgID, Type: c.Type,
+		ContractID: c.ID, Path: d.Path, Aliases: d.Aliases, OrgID: c.OrgID, Type: c.Type,
 		Revision: tx.Revision(), StartedBy: tx.Caller.ID, Status: contract.BuildRunning,
 	}
 
@@ -145,7 +148,7 @@ func (b *Build) showsCounters(caller *op.Caller) bool {
 // IsComplete reports whether a build has linked all earlier values of a reference.
 func IsComplete(v state.View, d *contract.Declared) bool {
 	b, ok := findBuild(v, d.ContractID, d.Path)
-	return ok && b.Status == contract.BuildReady && b.Dangling == 0
+	return ok && b.Status == contract.BuildReady && b.Dangling == 0 && b.reads(d)
 }
 
 // isBuilding reports whether a build of a reference has work left.

@@ -116,6 +116,7 @@ func addLinks(tx *op.Tx, h *objects.Header, d *contract.Declared, targets []urn.
 	targets = slices.Concat(r.targetsOf(d), targets)
 	slices.Sort(targets)
 	added := linkOf(d, slices.Compact(targets))
+	added.keepPaths(r, d)
 
 	// The link of the previous declaration stays for a rollback of the contract. Older ones would fill the row.
 	isOfPath := func(l link) bool { return l.ContractID == d.ContractID && l.Path == added.Path }

@@ -47,8 +47,14 @@ type link struct {
 	Paths []string `cbor:"12,keyasint,omitempty"`
 }
 
+// linkOf returns the link with the current values of a reference.
 func linkOf(d *contract.Declared, targets []urn.ID) link {
-	return link{ContractID: d.ContractID, Since: d.Since, Path: d.Path, OnDelete: d.OnDelete, Targets: targets}
+	l := link{ContractID: d.ContractID, Since: d.Since, Path: d.DeclaredPath(), OnDelete: d.OnDelete, Targets: targets}
+	if d.Aliases != nil || d.FirstPath != "" {
+		l.Paths = d.Paths()
+	}
+
+	return l
 }
 
 func space(id uint16, name string) key.Space {
@@ -151,22 +157,14 @@ func (r *referrer) store(tx *op.Tx, h *objects.Header) {
 
 // targetsOf returns the values of a declared reference.
 func (r *referrer) targetsOf(d *contract.Declared) []urn.ID {
-	l, _ := slicesx.Find(r.Links, func(l link) bool { return l.belongsTo(d) })
+	l, _ := r.linkFor(d)
 	return l.Targets
 }
 
-func (l *link) belongsTo(d *contract.Declared) bool {
-	return l.ContractID == d.ContractID && l.Since == d.Since && l.Path == d.DeclaredPath()
-}
-
-// newLink returns the link with the current values of a reference.
-func newLink(d *contract.Declared, targets []urn.ID) link {
-	l := link{ContractID: d.ContractID, Since: d.Since, Path: d.DeclaredPath(), OnDelete: d.OnDelete, Targets: targets}
-	if d.Aliases != nil || d.FirstPath != "" {
-		l.Paths = d.Paths()
-	}
-
-	return l
+func (r *referrer) linkFor(d *contract.Declared) (link, bool) {
+	return slicesx.Find(r.Links, func(l link) bool {
+		return l.ContractID == d.ContractID && l.Since == d.Since && l.Path == d.DeclaredPath()
+	})
 }
 
 // IsUncovered reports whether the data of an object have an ID at the path of a reference to which its on_delete does

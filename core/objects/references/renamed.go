@@ -6,6 +6,7 @@ import (
 
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/registry/contract"
+	"github.com/weir-store/weir/core/rename"
 	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -16,7 +17,7 @@ import (
 // After the removal of an entry of renamed, a target can be at a path that the reference no longer reads. No difference
 // would ever remove it, and its deletion could cascade to an object that has long referred to another.
 func (x *comparison) keptTargets(tx *op.Tx, r *referrer, d *contract.Declared) ([]urn.ID, error) {
-	l, ok := slicesx.Find(r.Links, func(l link) bool { return l.belongsTo(d) })
+	l, ok := r.linkFor(d)
 	if !ok || l.isReadBy(d) {
 		return l.Targets, nil
 	}
@@ -43,16 +44,38 @@ func (x *comparison) keptTargets(tx *op.Tx, r *referrer, d *contract.Declared) (
 	}), nil
 }
 
-// isReadBy reports whether a reference reads all paths at which the targets of its link were found.
-func (l *link) isReadBy(d *contract.Declared) bool {
-	if l.Paths == nil && d.FirstPath == "" {
-		return true
-	}
-
-	read := d.Paths()
+// paths returns the paths at which the targets of the link were found.
+func (l *link) paths() []string {
 	if l.Paths == nil {
-		return slices.Contains(read, l.Path)
+		return []string{l.Path}
 	}
 
-	return !slices.ContainsFunc(l.Paths, func(path string) bool { return !slices.Contains(read, path) })
+	return l.Paths
+}
+
+// isReadBy reports whether a reference still reads all paths of its link.
+func (l *link) isReadBy(d *contract.Declared) bool {
+	read := d.Paths()
+
+	return !slices.ContainsFunc(l.paths(), func(path string) bool { return !slices.Contains(read, path) })
+}
+
+// keepPaths adds the paths of the link in a row that a build replaces by this one, since it also takes its targets.
+func (l *link) keepPaths(r *referrer, d *contract.Declared) {
+	if was, ok := r.linkFor(d); ok && !was.isReadBy(d) {
+		l.Paths = slicesx.SortUnique(slices.Concat(was.paths(), d.Paths()))
+	}
+}
+
+// reads reports whether the build has read all paths that the field of its reference has now.
+func (b *Build) reads(d *contract.Declared) bool {
+	return !slices.ContainsFunc(d.Aliases, func(path rename.Path) bool { return !b.Aliases.Has(path) })
+}
+
+// PredatesRename reports whether the field of a reference has got another path since its build began. Only the
+// cluster's references are built again for that.
+func PredatesRename(v state.View, d *contract.Declared) bool {
+	b, ok := findBuild(v, d.ContractID, d.Path)
+
+	return ok && !b.reads(d)
 }
