@@ -20,9 +20,11 @@ const (
 
 // condition is a filter or a part of it. The zero value holds for all objects.
 type condition struct {
-	op       operator
-	negated  bool
-	operands []condition
+	op      operator
+	negated bool
+	// hasSubquery is set for an IN whose values come from a subquery.
+	hasSubquery bool
+	operands    []condition
 	// path is an index of Query.paths.
 	path   int
 	values []Value

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+	"unicode/utf8"
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/datapath"
@@ -150,9 +151,15 @@ func (p *parser) list(c *condition) (values []Value) {
 	}
 	start := p.skipSpace()
 	if p.keyword("SELECT") {
+		c.hasSubquery = true
 		p.subquery(start)
 		return nil
 	}
+
+	if p.take(")") {
+		return nil
+	}
+
 	for more := true; more; more = p.take(",") {
 		values = append(values, p.literal(c))
 	}
@@ -171,6 +178,11 @@ func (p *parser) pattern() []Value {
 		p.fail(start, "LIKE takes a text in quotes, such as 'print%'")
 		return nil
 	}
+
+	if p.keyword("ESCAPE") {
+		return p.escapedPattern(string(v[1:]))
+	}
+
 	var parts []Value
 	escaped := false
 	for part := range bytes.SplitSeq(appendFolded(nil, v[1:]), []byte("%")) {
@@ -186,6 +198,39 @@ func (p *parser) pattern() []Value {
 		escaped = bytes.HasSuffix(part, []byte(`\`))
 	}
 	return parts
+}
+
+// escapedPattern scans the character after ESCAPE, and returns the parts of a pattern in which it makes the next
+// character literal. Without it, a backslash cannot precede a wildcard.
+func (p *parser) escapedPattern(pattern string) (parts []Value) {
+	start := p.skipSpace()
+	v := p.value()
+	if v.tag() != tagText || utf8.RuneCount(v[1:]) != 1 {
+		p.fail(start, "ESCAPE takes one character in quotes, such as '!'")
+		return nil
+	}
+	escape, _ := utf8.DecodeRune(v[1:])
+
+	var part []byte
+	escaped := false
+	for _, r := range pattern {
+		switch {
+		case escaped || (r != escape && r != '%'):
+			part = utf8.AppendRune(part, r)
+			escaped = false
+		case r == escape:
+			escaped = true
+		case len(part) > 0 || len(parts) == 0: // %% is %
+			parts = append(parts, appendFolded(nil, part))
+			part = part[:0]
+		}
+	}
+
+	if escaped {
+		p.fail(start, "the pattern ends with its escape character; double that character")
+	}
+
+	return append(parts, appendFolded(nil, part))
 }
 
 func (p *parser) value() Value {

@@ -94,10 +94,11 @@ func FuzzRelations(f *testing.F) {
 	f.Add("data.a.b,data.c", `{"a":[{"b":"x"},1,[]],"c":"y"}`)
 	f.Add("`a b`:data.a", `{}`)
 	f.Add("id IN (SELECT id FROM a OWNED WHERE data.a IN (1)) OR NOT data.b IN (SELECT data.b FROM 'b')", `{}`)
+
 	f.Fuzz(func(t *testing.T, text, data string) {
 		var q Query
-		if q.Where(text) == nil && len(q.filter.emptyLists(nil)) != len(q.subqueries) {
-			t.Fatalf("%d subqueries have %d conditions", len(q.subqueries), len(q.filter.emptyLists(nil)))
+		if q.Where(text) == nil && len(q.filter.withSubqueries(nil)) != len(q.subqueries) {
+			t.Fatalf("%d subqueries have %d conditions", len(q.subqueries), len(q.filter.withSubqueries(nil)))
 		}
 		if all, f := ParseReferrers(text); f == nil && slices.ContainsFunc(all, func(r Referrer) bool { return r.Type == "" }) {
 			t.Fatalf("a referrer lacks its type: %v", all)

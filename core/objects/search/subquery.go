@@ -119,7 +119,7 @@ func (q *Query) Resolve(run func(*Subquery) error) error {
 	if len(q.subqueries) == 0 {
 		return nil
 	}
-	conditions := q.filter.emptyLists(nil)
+	conditions := q.filter.withSubqueries(nil)
 	for i, s := range q.subqueries {
 		if err := run(s); err != nil {
 			return err
@@ -132,13 +132,13 @@ func (q *Query) Resolve(run func(*Subquery) error) error {
 	return nil
 }
 
-// emptyLists appends the conditions IN without values, in the order of the text. In a parsed filter, these are the subqueries.
-func (c *condition) emptyLists(found []*condition) []*condition {
-	if c.op == in && len(c.values) == 0 {
+// withSubqueries appends the conditions that have a subquery, in the order of the text.
+func (c *condition) withSubqueries(found []*condition) []*condition {
+	if c.hasSubquery {
 		return append(found, c)
 	}
 	for i := range c.operands {
-		found = c.operands[i].emptyLists(found)
+		found = c.operands[i].withSubqueries(found)
 	}
 	return found
 }
