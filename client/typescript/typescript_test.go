@@ -17,7 +17,7 @@ import (
 func TestTypeScript(t *testing.T) {
 	t.Parallel()
 	p := newProject(t, 3)
-	for _, file := range []string{"numbers.test.mjs", "session.test.mjs", "watch.test.mjs"} {
+	for _, file := range []string{"filter.test.mjs", "numbers.test.mjs", "session.test.mjs", "watch.test.mjs"} {
 		p.run(t, "timeout", "300", "node", file)
 	}
 

@@ -52,6 +52,7 @@ func TestImportsOfPublishedPackages(t *testing.T) {
 
 	for _, c := range []struct{ packages, modules []string }{
 		{[]string{"client", "client/files", "client/httpauth", "client/jobs", "client/webhook"}, modulesOfClients},
+		{[]string{"client/filter", "client/typed"}, modulesOfClients},
 		{[]string{"client/weirtest"}, modulesOfWeirtest},
 	} {
 		packages, modules := dependencies(tree, c.packages)

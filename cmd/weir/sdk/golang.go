@@ -4,9 +4,13 @@ import (
 	"embed"
 	"fmt"
 	"go/format"
+	"maps"
+	"path"
 	"slices"
 	"strings"
 	"text/template"
+
+	"github.com/weir-store/weir/client/filter"
 )
 
 //go:embed golang
@@ -23,7 +27,7 @@ func golangTypes(anything string) typeSyntax {
 }
 
 var golangTemplates = template.Must(template.New("go").Funcs(template.FuncMap{
-	"exported": exported, "comment": comment, "reserved": reservedIDs,
+	"exported": exported, "comment": comment, "reserved": reservedIDs, "sharedFields": sharedFields,
 	"given": func(s *schema) string {
 		// These types can be nil without a pointer.
 		return strings.NewReplacer("*[]", "[]", "*map", "map", "*json", "json").Replace(golangTypes("json.RawMessage").of(s))
@@ -55,10 +59,15 @@ var golangTemplates = template.Must(template.New("go").Funcs(template.FuncMap{
 
 // golang generates a Go module that uses only the standard library.
 func golang(d *document) (map[string]string, error) {
-	files := map[string]string{"weir/go.mod": "module weir\n\ngo 1.24\n"}
-	for _, name := range []string{"weir.go", "api.go"} {
+	filters, err := filter.Source.ReadFile("filter.go")
+	if err != nil {
+		return nil, err
+	}
+
+	files := map[string]string{"weir/go.mod": "module weir\n\ngo 1.24\n", "weir/filter/filter.go": string(filters)}
+	for _, name := range []string{"weir.go", "api.go", "typed/typed.go"} {
 		var b strings.Builder
-		if err := golangTemplates.ExecuteTemplate(&b, name+".tmpl", d); err != nil {
+		if err := golangTemplates.ExecuteTemplate(&b, path.Base(name)+".tmpl", d); err != nil {
 			return nil, err
 		}
 		text, err := format.Source([]byte(b.String()))
@@ -68,6 +77,17 @@ func golang(d *document) (map[string]string, error) {
 		files["weir/"+name] = string(text)
 	}
 	return files, nil
+}
+
+// sharedFields returns the fields of a literal that converts the variable out, of a named type, into an Object.
+func sharedFields(d *document, name string) string {
+	var b strings.Builder
+	for _, member := range slices.Sorted(maps.Keys(d.Components.Schemas["Object"].Properties)) {
+		if d.Components.Schemas[name].Properties[member] != nil {
+			fmt.Fprintf(&b, "\n%[1]s: out.%[1]s,", exported(member))
+		}
+	}
+	return b.String() + "\n"
 }
 
 // initialisms are written in capitals in Go names.
