@@ -10,10 +10,10 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/weir-store/weir/cmd/weir/document"
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/internal/document"
 	"github.com/weir-store/weir/internal/textfile"
 )
 

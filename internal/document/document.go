@@ -9,12 +9,14 @@ import (
 	"io"
 	"path/filepath"
 	"regexp"
+	"sort"
 	"strconv"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
 
 	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/internal/textfile"
 )
 
@@ -37,33 +39,46 @@ func (d *Document) Line(pointer string) int {
 	}
 }
 
-// lineError is a problem in a line of a file.
-type lineError struct {
-	line    int
-	problem string
+// LineError is a problem in a line of a file.
+type LineError struct {
+	Line    int
+	Problem string
 }
 
-func (e *lineError) Error() string { return fmt.Sprintf("line %d: %s", e.line, e.problem) }
+func (e *LineError) Error() string { return fmt.Sprintf("line %d: %s", e.Line, e.Problem) }
+
+// valueParser is canon.Parse or canon.ParseLarge.
+type valueParser func([]byte) (canon.Value, *fault.Fault)
 
 // Parse returns the documents in a file. A file is JSON if its name ends in .json or if it
 // begins with a bracket, and YAML otherwise. YAML files can contain JSON.
-func Parse(name string, raw []byte) ([]*Document, error) {
+func Parse(name string, raw []byte) ([]*Document, error) { return parse(name, raw, canon.Parse) }
+
+// ParseLarge is Parse for a file that can have more names than the input of a call.
+func ParseLarge(name string, raw []byte) ([]*Document, error) {
+	return parse(name, raw, canon.ParseLarge)
+}
+
+func parse(name string, raw []byte, parseValue valueParser) ([]*Document, error) {
 	text, err := textfile.Decode(raw)
 	if err != nil {
 		return nil, err
 	}
+
 	text = strings.TrimRight(text, " \t\n") + "\n"
 	start := strings.TrimSpace(text)
 	if start == "" {
 		return nil, errors.New("is empty")
 	}
+
 	ext := strings.ToLower(filepath.Ext(name))
 	if start[0] != '{' && start[0] != '[' && ext != ".json" {
-		return parseYAML(text)
+		return parseYAML(text, parseValue)
 	}
-	found, err := parseJSON(text)
+
+	found, err := parseJSON(text, parseValue)
 	if err != nil && IsYAMLName(name) {
-		return parseYAML(text)
+		return parseYAML(text, parseValue)
 	}
 	return found, err
 }
@@ -96,7 +111,7 @@ type jsonReader struct {
 }
 
 // parseJSON parses one or several JSON values.
-func parseJSON(text string) ([]*Document, error) {
+func parseJSON(text string, parseValue valueParser) ([]*Document, error) {
 	r := &jsonReader{Decoder: json.NewDecoder(strings.NewReader(text)), text: text, line: 1}
 	r.UseNumber()
 	var found []*Document
@@ -107,20 +122,24 @@ func parseJSON(text string) ([]*Document, error) {
 		if errors.Is(err, io.EOF) && strings.TrimSpace(text[start:]) == "" {
 			return found, nil
 		}
+
 		var syntax *json.SyntaxError
-		var located *lineError
+		var located *LineError
 		switch {
 		case errors.As(err, &located):
 			return nil, err
 		case errors.As(err, &syntax):
-			return nil, &lineError{1 + strings.Count(text[:r.InputOffset()], "\n"), "invalid JSON: " + syntax.Error()}
+			line := 1 + strings.Count(text[:r.InputOffset()], "\n")
+			return nil, &LineError{line, "invalid JSON: " + syntax.Error()}
 		case err != nil:
-			return nil, &lineError{1 + strings.Count(strings.TrimSpace(text), "\n"), "invalid JSON: the file ends too early"}
+			line := 1 + strings.Count(strings.TrimSpace(text), "\n")
+			return nil, &LineError{line, "invalid JSON: the file ends too early"}
 		}
+
 		d.Text = []byte(text[start:r.InputOffset()])
-		v, f := canon.Parse(d.Text)
+		v, f := parseValue(d.Text)
 		if f != nil {
-			return nil, &lineError{d.Line(f.Items[0].Pointer), "invalid JSON: " + f.Items[0].Detail}
+			return nil, &LineError{d.Line(f.Items[0].Pointer), "invalid JSON: " + f.Items[0].Detail}
 		}
 		d.Value = v
 		found = append(found, d)
@@ -136,12 +155,13 @@ func (r *jsonReader) locate(at string, lines map[string]int) error {
 	r.line += strings.Count(r.text[r.read:r.InputOffset()], "\n")
 	r.read = r.InputOffset()
 	lines[at] = r.line
+
 	open, _ := t.(json.Delim)
 	if open != '{' && open != '[' {
 		return nil
 	}
 	if strings.Count(at, "/") > canon.MaxDepth {
-		return &lineError{r.line, "is too deeply nested"}
+		return &LineError{r.line, "is too deeply nested"}
 	}
 	for i := 0; r.More(); i++ {
 		name := strconv.Itoa(i)
@@ -161,10 +181,10 @@ func (r *jsonReader) locate(at string, lines map[string]int) error {
 
 const yamlAdvice = "; indent with spaces, and quote texts that begin with a special character"
 
-var yamlError = regexp.MustCompile(`^yaml: line (\d+): (.*)$`)
+var yamlPrefix = regexp.MustCompile(`^yaml: (line \d+: )?`)
 
 // parseYAML parses one or several YAML documents; empty ones are skipped.
-func parseYAML(text string) ([]*Document, error) {
+func parseYAML(text string, parseValue valueParser) ([]*Document, error) {
 	decoder := yaml.NewDecoder(strings.NewReader(text))
 	var found []*Document
 	for {
@@ -176,12 +196,9 @@ func parseYAML(text string) ([]*Document, error) {
 		case errors.Is(err, io.EOF):
 			return found, nil
 		case err != nil:
-			if m := yamlError.FindStringSubmatch(err.Error()); m != nil {
-				line, _ := strconv.Atoi(m[1]) // the expression guarantees digits
-				return nil, &lineError{line, "invalid YAML: " + m[2] + yamlAdvice}
-			}
-			return nil, errors.New("is not valid YAML: " + strings.TrimPrefix(err.Error(), "yaml: ") + yamlAdvice)
+			return nil, syntaxError(text, err)
 		}
+
 		d := &Document{lines: map[string]int{}}
 		c := yamlReader{Document: d}
 		if err := c.value(&n, ""); err != nil {
@@ -191,14 +208,42 @@ func parseYAML(text string) ([]*Document, error) {
 			continue
 		}
 		d.Text = c.json.Bytes()
-		v, f := canon.Parse(d.Text)
+		v, f := parseValue(d.Text)
 		if f != nil {
-			return nil, &lineError{d.Line(f.Items[0].Pointer), f.Items[0].Detail}
+			return nil, &LineError{d.Line(f.Items[0].Pointer), f.Items[0].Detail}
 		}
 		d.Value = v
 		found = append(found, d)
 	}
 }
+
+// syntaxError returns the error for a text that the parser has refused. The parser often names the line in which the
+// enclosing block begins, or none, so the line is found by parsing the beginnings of the text.
+func syntaxError(text string, err error) error {
+	problem := problemOf(err)
+	lines := strings.SplitAfter(strings.TrimSuffix(text, "\n"), "\n")
+	line := 1 + sort.Search(len(lines)-1, func(i int) bool {
+		return problemOf(firstError(strings.Join(lines[:i+1], ""))) == problem
+	})
+
+	indentation := strings.TrimLeft(lines[line-1], " ")
+	if strings.HasPrefix(indentation, "\t") {
+		return &LineError{line, "invalid YAML: the line is indented with a tab; indent with spaces"}
+	}
+
+	return &LineError{line, "invalid YAML: " + problem + yamlAdvice}
+}
+
+// firstError returns the first syntax error in the documents of a text, or io.EOF.
+func firstError(text string) (err error) {
+	for decoder := yaml.NewDecoder(strings.NewReader(text)); err == nil; {
+		err = decoder.Decode(new(yaml.Node))
+	}
+
+	return err
+}
+
+func problemOf(err error) string { return yamlPrefix.ReplaceAllString(err.Error(), "") }
 
 // yamlReader converts YAML to JSON.
 type yamlReader struct {
@@ -214,8 +259,9 @@ func (r *yamlReader) value(n *yaml.Node, at string) error {
 		r.lines[at] = n.Line
 	}
 	if r.json.Len() > maxYAML || strings.Count(at, "/") > canon.MaxDepth {
-		return &lineError{n.Line, "is too large or too deeply nested"}
+		return &LineError{n.Line, "is too large or too deeply nested"}
 	}
+
 	switch n.Kind {
 	case yaml.DocumentNode:
 		return r.value(n.Content[0], at)
@@ -242,19 +288,25 @@ func (r *yamlReader) value(n *yaml.Node, at string) error {
 func (r *yamlReader) members(n *yaml.Node, at string) error {
 	r.json.WriteByte('{')
 	for i := 0; i < len(n.Content); i += 2 {
-		name, value := n.Content[i], n.Content[i+1]
+		name := n.Content[i]
+		member := at + "/" + canon.Pointer(name.Value)
+		first, repeated := r.lines[member]
 		switch {
 		case name.ShortTag() == "!!merge":
-			return &lineError{name.Line, "merge keys (<<) are not supported; repeat the values"}
+			return &LineError{name.Line, "merge keys (<<) are not supported; repeat the values"}
 		case name.Kind != yaml.ScalarNode:
-			return &lineError{name.Line, "a name must be a text"}
+			return &LineError{name.Line, "a name must be a text"}
+		case repeated:
+			return &LineError{name.Line, fmt.Sprintf("repeats the name in line %d; write each name once", first)}
 		}
+
+		r.lines[member] = name.Line
 		if i > 0 {
 			r.json.WriteByte(',')
 		}
 		r.json.Write(canon.AppendString(nil, name.Value))
 		r.json.WriteByte(':')
-		if err := r.value(value, at+"/"+canon.Pointer(name.Value)); err != nil {
+		if err := r.value(n.Content[i+1], member); err != nil {
 			return err
 		}
 	}
@@ -271,6 +323,7 @@ func (r *yamlReader) scalar(n *yaml.Node) error {
 	if n.Style == 0 && number.MatchString(n.Value) {
 		tag = "!!float" // the parser takes a number beyond the range of float64 for a text
 	}
+
 	switch tag {
 	case "!!null":
 		r.json.WriteString("null")
@@ -278,13 +331,13 @@ func (r *yamlReader) scalar(n *yaml.Node) error {
 		r.json.WriteString(strings.ToLower(n.Value))
 	case "!!int", "!!float":
 		if !number.MatchString(n.Value) {
-			return &lineError{n.Line, n.Value + " is not a decimal number; for a text, write it in quotes"}
+			return &LineError{n.Line, n.Value + " is not a decimal number; for a text, write it in quotes"}
 		}
 		r.json.WriteString(n.Value)
 	case "!!str", "!!timestamp":
 		r.json.Write(canon.AppendString(nil, n.Value))
 	default:
-		return &lineError{n.Line, "the tag " + tag + " is not supported"}
+		return &LineError{n.Line, "the tag " + tag + " is not supported"}
 	}
 	return nil
 }
