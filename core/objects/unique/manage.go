@@ -30,6 +30,7 @@ type TypeInput struct {
 	Type string `json:"type" op:"path,compared=object_type,min=1,max=128" doc:"the type of the objects; it does not need to have objects yet"`
 
 	Findings bool `json:"findings,omitempty" op:"query,only=list,schema=2" doc:"add the reasons why a constraint has less effect than it appears to have"`
+	AllTypes bool `json:"all_types,omitempty" op:"query,only=list,schema=2" doc:"list the constraints of every type, and ignore type"`
 }
 
 // NameInput names a constraint.
@@ -185,7 +186,7 @@ func removals(v state.View, org urn.ID) (n int) {
 
 // Listed has the constraints of a type.
 type Listed struct {
-	Items []Info `json:"items" op:"max=8" doc:"the constraints"`
+	Items []Info `json:"items" op:"max=2000" doc:"the constraints; at most 8 for one type"`
 }
 
 // List returns the constraints of a type.
@@ -201,7 +202,12 @@ var List = op.NewQuery(Ops, op.Spec[TypeInput, Listed]{
 }, func(v *op.View, in TypeInput) (Listed, error) {
 	items := []Info{}
 	for _, owner := range slices.Compact([]urn.ID{contract.OrgOfCall(v), ""}) {
-		for c := range listed.Under(v, string(owner), in.Type) {
+		prefix := []any{string(owner)}
+		if !in.AllTypes {
+			prefix = append(prefix, in.Type)
+		}
+
+		for c := range listed.Under(v, prefix...) {
 			c = c.listedAs(v)
 			isHidden := func(id urn.ID) bool { return !c.shows(v, id) }
 			info := Info{Constraint: *c, ObjectIDs: slices.DeleteFunc(slices.Clone(c.Duplicates), isHidden)}
