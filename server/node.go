@@ -360,6 +360,9 @@ func (n *Node) Activity() uint64 { return n.series.recorder.Calls() + n.store.en
 // URL returns the URL by which clients reach the node.
 func (n *Node) URL() string { return n.url }
 
+// Runner returns a runner for calls from the process of the node. They need a token like all others.
+func (n *Node) Runner() op.Runner { return n.calls }
+
 // RootFile returns the file with the token of the first administrator, if the node
 // generated it.
 func (n *Node) RootFile() string { return filepath.Join(n.config.Data, datadir.RootKeyFile) }

@@ -37,6 +37,9 @@ const anyPath = ""
 
 var attributeNames = [attributes]string{"", "action", "principal_kind", "object_type", "scope_id", "role", "stage", "paths", "unless_member_of"}
 
+// ConditionNames returns the names of the conditions of an access rule.
+func ConditionNames() []string { return slices.Clone(attributeNames[1:]) }
+
 // facts contains the values of a request's attributes. A condition on an attribute without values
 // never matches, except for unless_member_of.
 type facts [attributes][]string

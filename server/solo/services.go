@@ -3,7 +3,6 @@ package solo
 import (
 	"crypto/sha256"
 	"net/netip"
-	"testing"
 
 	"github.com/weir-store/weir/core/audit/witness"
 	"github.com/weir-store/weir/core/auth"
@@ -38,7 +37,7 @@ const (
 
 // services returns the services of a node. Its password hashes are weak, so that tests are
 // fast.
-func services(tb testing.TB) op.Services {
+func services(tb Owner) op.Services {
 	tb.Helper()
 	passwords, all := password.New(password.Cost{Memory: 8, Passes: 1, Lanes: 1}, password.Policy{}), op.Services{}
 
@@ -64,7 +63,7 @@ func services(tb testing.TB) op.Services {
 	return all
 }
 
-func authenticators(tb testing.TB) webauthn.Site {
+func authenticators(tb Owner) webauthn.Site {
 	tb.Helper()
 	s, err := webauthn.New(Site, []string{Origin})
 	if err != nil {

@@ -1,6 +1,6 @@
-// Package solo runs a store of one node in the process of a test: the real state machine and gateway, with a log in
-// memory in place of Raft, a clock that the test controls, and seeded randomness. Its keys are public, so no program
-// may keep real data in it.
+// Package solo runs a store of one node in the process of a test, or of a check of a model: the real state machine and
+// gateway, with a log in memory in place of Raft, a clock that the caller controls, and seeded randomness. Its keys are
+// public, so no program may keep real data in it.
 package solo
 
 import (
@@ -8,7 +8,6 @@ import (
 	"log/slog"
 	"strings"
 	"sync"
-	"testing"
 	"time"
 
 	"github.com/weir-store/weir/core/feature"
@@ -37,6 +36,15 @@ const clusterID = "01890a5d0c1e4000a000000000000000"
 // RootToken is the token of the first administrator of every Store.
 var RootToken = urn.Token{KeyID: "pat_01890a5d0c1e7000a000000000000002", Secret: strings.Repeat("r", 43)}
 
+// Owner is the part of testing.TB that a Store needs: it ends the store, and receives its defects.
+type Owner interface {
+	Helper()
+	Cleanup(func())
+	Errorf(format string, args ...any)
+	Fatal(args ...any)
+	Fatalf(format string, args ...any)
+}
+
 // Store is a store with one node.
 type Store struct {
 	*gateway.Gateway
@@ -54,7 +62,7 @@ type Store struct {
 	Entropy *Random
 	// Root is the token of the first administrator.
 	Root string
-	tb   testing.TB
+	tb   Owner
 
 	mu    sync.Mutex // guards the log's index and entries
 	index uint64
@@ -63,7 +71,7 @@ type Store struct {
 }
 
 // Open opens the store in an engine, and closes it at the end of the test. An empty engine then needs Bootstrap.
-func Open(tb testing.TB, engine storage.Engine, catalog *op.Catalog) *Store {
+func Open(tb Owner, engine storage.Engine, catalog *op.Catalog) *Store {
 	tb.Helper()
 	cache, engine := search.New(engine, catalog.Wiring(), 64<<20)
 	tb.Cleanup(cache.Close)

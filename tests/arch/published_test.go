@@ -37,6 +37,7 @@ var (
 		"github.com/yuin/goldmark",
 		"go.opentelemetry.io/otel",
 		"go.opentelemetry.io/otel/trace",
+		"go.yaml.in/yaml/v3",
 		"golang.org/x/crypto",
 		"golang.org/x/sync",
 		"golang.org/x/sys",

@@ -28,6 +28,9 @@ func (b *builder) schema(s *op.Shape, f *op.Field, noun string, input bool) obje
 	return object{"anyOf": []object{d, {"type": "null"}}}
 }
 
+// InputSchema returns the JSON Schema of an object that has some fields of an input.
+func InputSchema(fields []*op.Field) map[string]any { return new(builder).members(fields, "", true) }
+
 func (b *builder) bare(s *op.Shape, f *op.Field, noun string, input bool) object {
 	switch s.Form {
 	case op.FormObject:

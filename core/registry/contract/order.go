@@ -38,6 +38,13 @@ func (c Content) Fields() []string {
 	return names
 }
 
+// OrderOf returns the field_order that a new contract gets from the text of its schema.
+func OrderOf(schema []byte) []string {
+	canonical, _ := canon.ParseLarge(schema) // an invalid text describes no paths
+
+	return writtenOrder([]byte(`{"schema":`+string(schema)+`}`), canonical.Append(nil))
+}
+
 // writtenOrder returns the paths of the properties of a schema in the order of the input that contains it. It returns nil if the
 // canonical form has the same order.
 func writtenOrder(input, canonical []byte) (order []string) {

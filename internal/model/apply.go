@@ -1,0 +1,264 @@
+package model
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/weir-store/weir/core/identity/role"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/registry/contract"
+	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/core/tenancy"
+)
+
+// Run is one apply.
+type Run struct {
+	Runner op.Runner
+	// RequestID is the ID of all its changes.
+	RequestID string
+	// Waiting is called once for each build that takes a while. It may be nil.
+	Waiting func(what string)
+}
+
+// StepError is the error of a change. The changes before it are in effect.
+type StepError struct {
+	// Place has the line of the record, and its name as the detail.
+	Place Problem
+	Err   error
+}
+
+func (e *StepError) Error() string { return e.Place.Error() + ": " + e.Err.Error() }
+
+// Unwrap returns the cause.
+func (e *StepError) Unwrap() error { return e.Err }
+
+// Apply makes a cluster match the model, without removals.
+func (m *Model) Apply(ctx context.Context, run Run) (*Plan, error) {
+	p, err := m.Diff(ctx, run.Runner, Options{})
+	if err != nil {
+		return nil, err
+	}
+
+	return p, p.Apply(ctx, run)
+}
+
+// applier makes the changes of a plan.
+type applier struct {
+	*writer
+	*Plan
+	waiting func(what string)
+}
+
+// Apply makes the changes, and adds the findings that the guards then have. It returns Errors without a change if
+// there are any. A plan can be applied once; after an error, a new one completes it.
+func (p *Plan) Apply(ctx context.Context, run Run) error {
+	if p.Errors != nil {
+		return p.Errors
+	}
+
+	s := session{ctx: ctx, runner: run.Runner, requestID: run.RequestID}
+	a := applier{&writer{session: s, app: p.App, scopeIDs: p.store.scopeIDs()}, p, run.Waiting}
+
+	// In this order, each guard is in force before the one that it replaces ends. The rules come before the schemas
+	// that admit their fields, and after the entries of renamed that extend them to the earlier paths.
+	for _, phase := range []func() error{
+		a.each(scopeKind, a.writeScope), a.each(contractKind, a.addRenames), a.writeConstraints, a.writeRules,
+		a.each(contractKind, a.writeContract), a.awaitReferences, a.each(roleKind, a.writeRole),
+		a.each(templateKind, a.writeTemplate), a.each(clusterKind, a.writeSettings), a.prune,
+		a.each(scopeKind, a.publish),
+	} {
+		if err := phase(); err != nil {
+			return err
+		}
+	}
+
+	if !p.Writes() {
+		return nil
+	}
+
+	after, err := readStore(s, p.App, true)
+	if err != nil {
+		return fmt.Errorf("the model is applied, but its findings could not be read: %w", err)
+	}
+
+	p.Findings = append(p.Findings, p.model.findingsIn(after)...).sorted()
+
+	return nil
+}
+
+// changesOf returns the changes of a kind with some actions that the apply makes.
+func (p *Plan) changesOf(k *kind, actions ...string) []*Change {
+	return slices.DeleteFunc(slices.Clone(p.Changes), func(c *Change) bool {
+		return c.identity.kind != k || !c.IsApplied() || !slices.Contains(actions, c.Action)
+	})
+}
+
+// each returns a phase that calls write for each record of a kind that is created or updated.
+func (a applier) each(k *kind, write func(*Change) error) func() error {
+	return func() error { return a.forEach(a.changesOf(k, Create, Update), write) }
+}
+
+func (a applier) forEach(changes []*Change, write func(*Change) error) error {
+	for _, c := range changes {
+		if err := write(c); err != nil {
+			return a.failed(c.identity, err)
+		}
+	}
+
+	return nil
+}
+
+func (a applier) failed(id identity, err error) error {
+	place := Problem{Detail: id.String()}
+	if a.model.file.records[id] != nil {
+		place = a.model.file.locate(id, "").problem("", id.String(), "")
+	}
+
+	return &StepError{place, err}
+}
+
+// changed returns the fields whose values a change replaces.
+func (c *Change) changed() object {
+	fields := object{}
+	for name, value := range c.to {
+		if !equal(value, c.from[name]) {
+			fields[name] = value
+		}
+	}
+
+	return fields
+}
+
+// writeScope creates or updates a scope, but leaves wider public access to publish.
+func (a applier) writeScope(c *Change) error {
+	if c.Action == Update {
+		return a.updateScope(c)
+	}
+
+	if c.stored != nil {
+		if err := a.update(tenancy.Update.Operation, c.stored, object{"model_key": nil}); err != nil {
+			return err
+		}
+	}
+
+	return a.create(c.identity, c.to)
+}
+
+func (a applier) updateScope(c *Change) error {
+	changes := c.changed()
+	if c.WidensAccess {
+		delete(changes, "public")
+	}
+
+	if len(changes) == 0 {
+		return nil
+	}
+
+	if changes["metadata"] != nil {
+		changes["metadata"] = metadataPatch(c.from, c.to)
+	}
+
+	return a.update(tenancy.Update.Operation, c.stored, changes)
+}
+
+// metadataPatch returns the member metadata for the update of a scope, in which null removes a key.
+func metadataPatch(from, to object) object {
+	patch := object{}
+	for name := range asObject(from["metadata"]) {
+		patch[name] = nil
+	}
+
+	return merged(patch, asObject(to["metadata"]))
+}
+
+func (a applier) publish(c *Change) error {
+	if !c.WidensAccess {
+		return nil
+	}
+
+	_, err := a.call(tenancy.Update.Operation, object{"id": a.scopeIDs[c.Name], "public": c.to["public"]})
+
+	return err
+}
+
+// addRenames gives a contract its new entries of renamed ahead of its other fields, if other guards change too.
+func (a applier) addRenames(c *Change) error {
+	if c.stored == nil {
+		c.stored = &record{identity: c.identity}
+	}
+
+	guards := slices.Concat(a.changesOf(ruleKind, Create, Update), a.changesOf(uniqueKind, Create, Update))
+	if len(guards) == 0 || equal(merged(asObject(c.stored.fields["renamed"])), c.to["renamed"]) {
+		return nil
+	}
+
+	fields := c.to // a new contract has no earlier schema
+	if c.from != nil {
+		fields = merged(c.from, object{"renamed": c.to["renamed"]})
+	}
+
+	return a.setContract(c.stored, contractInput(fields))
+}
+
+func (a applier) writeContract(c *Change) error { return a.setContract(c.stored, contractInput(c.to)) }
+
+// contractInput returns the fields of a stored contract in the form of its input.
+func contractInput(fields object) object {
+	return merged(fields, object{"references": referenceList(asObject(fields["references"]))})
+}
+
+func (a applier) writeRole(c *Change) error {
+	if c.stored == nil {
+		return a.create(c.identity, c.to)
+	}
+
+	if c.stored.status == archived {
+		if err := a.restoreRole(c.stored); err != nil {
+			return err
+		}
+	}
+
+	return a.update(role.Update.Operation, c.stored, merged(c.to, a.key(c.identity)))
+}
+
+func (a applier) writeTemplate(c *Change) error { return a.create(c.identity, c.to) }
+
+func (a applier) writeSettings(c *Change) error {
+	_, err := a.call(system.Configure.Operation, c.changed())
+
+	return err
+}
+
+// prune makes the removals. The contracts come last, since they mark the application of the unique constraints.
+func (a applier) prune() error {
+	for _, k := range []*kind{ruleKind, uniqueKind, contractKind, roleKind, scopeKind} {
+		if err := a.forEach(a.changesOf(k, Remove), a.remove); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+func (a applier) remove(c *Change) (err error) {
+	switch k := c.identity.kind; {
+	case k == ruleKind:
+		return a.removeRule(c)
+	case k == uniqueKind:
+		return a.deleteConstraint(c.identity)
+	case k == scopeKind:
+		return a.updateScope(c)
+	case k == contractKind && c.to != nil:
+		return a.writeContract(c)
+	case k == contractKind:
+		_, err = a.call(contract.Archive.Operation, object{"type": c.Name})
+	default:
+		// If a later model restores the role, its holders do not get these permissions back.
+		if err = a.update(role.Update.Operation, c.stored, object{"permissions": []any{}}); err == nil {
+			_, err = a.call(role.Archive.Operation, object{"name": c.Name})
+		}
+	}
+
+	return err
+}

@@ -1,0 +1,254 @@
+package model
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects/unique"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/registry/contract"
+	"github.com/weir-store/weir/internal/sleep"
+)
+
+// nextSuffix ends the name under which a changed unique constraint is in force while its own name is replaced.
+const nextSuffix = ".next"
+
+// maxConstraintName is the number of characters in the name of a unique constraint.
+const maxConstraintName = 64
+
+// The pauses between two looks at a build.
+const (
+	firstPause = 2 * time.Millisecond
+	lastPause  = 500 * time.Millisecond
+)
+
+func nextOf(id identity) identity {
+	typ, name := id.split()
+	runes := []rune(name)
+	id.name = typ + "/" + string(runes[:min(len(runes), maxConstraintName-len(nextSuffix))]) + nextSuffix
+
+	return id
+}
+
+// writeConstraints builds the new and the changed unique constraints, and waits for those of an earlier apply.
+func (a applier) writeConstraints() error {
+	create := func(c *Change) error { return a.create(c.identity, c.to) }
+	if err := a.forEach(a.changesOf(uniqueKind, Create), create); err != nil {
+		return err
+	}
+
+	if err := a.replaceConstraints(); err != nil {
+		return err
+	}
+
+	for _, wanted := range a.model.records.sorted(uniqueKind) {
+		if r := a.store.records[wanted.identity]; r != nil && r.status == unique.Active {
+			continue
+		}
+
+		if err := a.awaitConstraint(wanted.identity); err != nil {
+			return a.failed(wanted.identity, err)
+		}
+	}
+
+	return nil
+}
+
+// replaceConstraints changes constraints without a moment in which neither the old nor the new one is in force. It
+// builds all successors first, as far as their types have room, since a constraint can move to another name.
+func (a applier) replaceConstraints() error {
+	var built []*Change
+	for _, c := range a.changesOf(uniqueKind, Update) {
+		err := a.buildSuccessor(c)
+		if hasCode(err, fault.LimitExceeded) && built != nil {
+			if err := a.forEach(built, a.succeed); err != nil {
+				return err
+			}
+
+			built = nil
+			err = a.buildSuccessor(c)
+		}
+
+		if err != nil {
+			return a.failed(c.identity, err)
+		}
+
+		built = append(built, c)
+	}
+
+	return a.forEach(built, a.succeed)
+}
+
+// buildSuccessor puts a changed constraint into force under its temporary name.
+func (a applier) buildSuccessor(c *Change) (err error) {
+	next := nextOf(c.identity)
+	if left := a.store.records[next]; left != nil && left.status != unique.Failed && equal(left.fields, c.to) {
+		err = a.awaitConstraint(next)
+	} else if err = a.deleteConstraint(next); err == nil {
+		err = a.buildConstraint(next, c.to)
+	}
+
+	if errors.Is(err, errBuild) {
+		return errors.Join(err, a.deleteConstraint(next))
+	}
+
+	return err
+}
+
+// succeed gives the name of a constraint to its successor. There is no call that renames one, so it is built again.
+func (a applier) succeed(c *Change) error {
+	if err := a.deleteConstraint(c.identity); err != nil {
+		return err
+	}
+
+	if err := a.buildConstraint(c.identity, c.to); err != nil {
+		return err
+	}
+
+	return a.deleteConstraint(nextOf(c.identity))
+}
+
+func (a applier) buildConstraint(id identity, fields object) error {
+	if err := a.create(id, fields); err != nil {
+		return err
+	}
+
+	return a.awaitConstraint(id)
+}
+
+// deleteConstraint deletes a constraint if it exists.
+func (a applier) deleteConstraint(id identity) error {
+	if found, err := a.findConstraint(id); found == nil {
+		return err
+	}
+
+	if _, err := a.call(unique.Delete.Operation, constraintName(id)); !hasCode(err, fault.NotFound) {
+		return err
+	}
+
+	return nil
+}
+
+func (a applier) findConstraint(id identity) (object, error) {
+	typ, name := id.split()
+	all, err := a.list(unique.List.Operation, object{"type": typ})
+	for _, c := range all {
+		if c["name"] == name {
+			return c, nil
+		}
+	}
+
+	return nil, err
+}
+
+var errBuild = errors.New("the build has failed")
+
+func (a applier) awaitConstraint(id identity) error {
+	return a.await(id, func() (bool, error) {
+		c, err := a.findConstraint(id)
+
+		switch {
+		case err != nil:
+			return false, err
+		case c == nil:
+			return false, errors.New("another call has deleted the constraint")
+		case c["status"] == unique.Failed && c["cause"] == unique.Duplicate:
+			return false, fmt.Errorf("%w: objects have equal values%s; change them", errBuild, examples(c))
+		case c["status"] == unique.Failed:
+			return false, fmt.Errorf("%w with the cause %s", errBuild, c["cause"])
+		default:
+			return c["status"] == unique.Active, nil
+		}
+	})
+}
+
+// examples returns the objects that a build names, for the end of a sentence.
+func examples(build object) string {
+	ids := asTexts(build["object_ids"])
+	if len(ids) == 0 {
+		return ""
+	}
+
+	return ", such as " + strings.Join(ids[:min(len(ids), maxExamples)], ", ")
+}
+
+// awaitReferences waits for the builds of the model's references.
+func (a applier) awaitReferences() error {
+	for _, wanted := range a.model.records.sorted(contractKind) {
+		if len(asObject(wanted.fields["references"])) == 0 {
+			continue
+		}
+
+		err := a.await(wanted.identity, func() (bool, error) { return a.referencesBuilt(wanted.identity) })
+		if err != nil {
+			return a.failed(wanted.identity, err)
+		}
+	}
+
+	return nil
+}
+
+// referencesBuilt reports whether the references of a contract cover the existing objects. It then adds a finding for
+// each one that a build of this apply has found dangling.
+func (a applier) referencesBuilt(id identity) (bool, error) {
+	c, err := a.call(contract.Get.Operation, object{"type": id.name})
+	if err != nil {
+		return false, err
+	}
+
+	var findings Problems
+	for _, item := range asList(c["references"]) {
+		path := asText(asObject(item)["path"])
+		build := asObject(asObject(item)["build"])
+
+		switch dangling := asInteger(build["dangling"]); {
+		case build["status"] == contract.BuildRunning:
+			return false, nil
+		case build["status"] == contract.BuildFailed:
+			return false, fmt.Errorf("%w for the reference %s, with the cause %s", errBuild, path, build["cause"])
+		case dangling > 0 && a.buildsReference(id, path):
+			findings = append(findings, a.model.file.warning(id, op.GuardFinding{
+				Code: "reference-dangling", Pointer: "/references",
+				Detail: fmt.Sprintf("%d objects have no valid target at %s%s", dangling, path, examples(build)),
+				Fix:    "list them with weir contract check --all-data",
+			}))
+		}
+	}
+
+	a.Findings = append(a.Findings, findings...)
+
+	return true, nil
+}
+
+// buildsReference reports whether the apply has added or changed a reference.
+func (p *Plan) buildsReference(id identity, path string) bool {
+	for _, c := range p.changesOf(contractKind, Create, Update) {
+		if c.identity == id {
+			return !equal(asObject(c.from["references"])[path], asObject(c.to["references"])[path])
+		}
+	}
+
+	return false
+}
+
+// await calls done until it returns true or an error.
+func (a applier) await(id identity, done func() (bool, error)) error {
+	for pause := firstPause; ; {
+		if ok, err := done(); ok || err != nil {
+			return err
+		}
+
+		if !sleep.For(a.ctx, pause) {
+			return a.ctx.Err()
+		}
+
+		if pause < lastPause && 2*pause >= lastPause && a.waiting != nil {
+			a.waiting(id.String())
+		}
+
+		pause = min(2*pause, lastPause)
+	}
+}

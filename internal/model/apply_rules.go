@@ -1,0 +1,142 @@
+package model
+
+import (
+	"slices"
+
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/rules"
+)
+
+// maxBatch is the number of operations that a batch can have.
+const maxBatch = 100
+
+// fixedFields are the fields of a rule that an update cannot change.
+var fixedFields = []string{"name", "description", "rule_type"}
+
+// writeRules creates and updates the rules in one batch, so that a guard can move from one rule to another. If they
+// need several batches, those that widen access come last.
+func (a applier) writeRules() error {
+	changes := a.changesOf(ruleKind, Create, Update)
+	slices.SortStableFunc(changes, func(x, y *Change) int { return order(x.WidensAccess) - order(y.WidensAccess) })
+
+	var steps []step
+	var causes []*Change
+	for _, c := range changes {
+		more := a.ruleSteps(c)
+		if len(steps)+len(more) > maxBatch {
+			if err := a.runRuleSteps(steps, causes); err != nil {
+				return err
+			}
+
+			steps = nil
+			causes = nil
+		}
+
+		steps = append(steps, more...)
+		causes = append(causes, slices.Repeat([]*Change{c}, len(more))...)
+	}
+
+	return a.runRuleSteps(steps, causes)
+}
+
+func order(last bool) int {
+	if last {
+		return 1
+	}
+
+	return 0
+}
+
+// runRuleSteps runs a batch. causes has the change of each step.
+func (a applier) runRuleSteps(steps []step, causes []*Change) error {
+	if len(steps) == 0 {
+		return nil
+	}
+
+	outputs, err := a.batch(steps)
+	if err != nil {
+		return a.failed(causes[indexIn(err, len(causes))].identity, err)
+	}
+
+	// The removal of a target needs the ID of a rule's successor.
+	for i, x := range steps {
+		if x.operation == rules.Create.Operation && causes[i].stored != nil {
+			causes[i].stored.id = asText(asObject(outputs[i])["id"])
+		}
+	}
+
+	return nil
+}
+
+// indexIn returns the operation at which a batch has failed, or 0.
+func indexIn(err error, count int) int {
+	f, ok := fault.Of(err)
+	if !ok {
+		return 0
+	}
+
+	for _, m := range f.Members {
+		if i, ok := m.Value.(int64); ok && m.Name == "index" && i >= 0 && i < int64(count) {
+			return int(i)
+		}
+	}
+
+	return 0
+}
+
+func (a applier) ruleSteps(c *Change) (steps []step) {
+	create := step{rules.Create.Operation, a.newRule(c.identity, ruleKind.brief(c.to))}
+	create.input["effect"] = c.to["effect"]
+	if c.stored == nil {
+		return []step{create}
+	}
+
+	id := object{"id": c.stored.id}
+	current := merged(id, object{"version": c.stored.version})
+	changes := except(c.changed(), ruleKind.parts...)
+	if c.Action == Create || slices.ContainsFunc(fixedFields, func(name string) bool { return changes[name] != nil }) {
+		release := step{rules.Update.Operation, merged(current, object{"model_key": nil})}
+
+		return []step{release, {rules.Archive.Operation, id}, create}
+	}
+
+	if changes["conditions"] != nil {
+		changes["conditions"] = withScopes(asObject(changes["conditions"]), a.scopeIDs)
+	}
+
+	if len(changes) > 0 {
+		steps = append(steps, step{rules.Update.Operation, merged(current, changes)})
+	}
+
+	for _, target := range a.targetsOnlyIn(c.to, c.from) {
+		steps = append(steps, step{rules.Bind.Operation, merged(id, target)})
+	}
+
+	return steps
+}
+
+// targetsOnlyIn returns the targets of a rule that another version lacks.
+func (a applier) targetsOnlyIn(fields, other object) []object {
+	others := bindingsOf(other, a.scopeIDs)
+
+	return slices.DeleteFunc(bindingsOf(fields, a.scopeIDs), func(target object) bool {
+		return slices.ContainsFunc(others, func(o object) bool { return equal(o, target) })
+	})
+}
+
+// removeRule archives a rule, or unbinds it from some targets.
+func (a applier) removeRule(c *Change) error {
+	id := object{"id": c.stored.id}
+	if c.to == nil {
+		_, err := a.call(rules.Archive.Operation, id)
+		return err
+	}
+
+	for _, target := range a.targetsOnlyIn(c.from, c.to) {
+		if _, err := a.call(rules.Unbind.Operation, merged(id, target)); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}

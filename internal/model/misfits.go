@@ -1,0 +1,129 @@
+package model
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/registry/contract"
+)
+
+// maxExamples limits the objects that Misfits names.
+const maxExamples = 5
+
+// Misfits are the stored objects that break a new schema.
+type Misfits struct {
+	// Checked is false if the caller lacks the permission data.read. The numbers are then 0.
+	Checked  bool     `json:"checked"`
+	Objects  int64    `json:"objects"`
+	Count    int      `json:"count"`
+	Examples []Misfit `json:"examples,omitempty"`
+}
+
+// Misfit is an object with its first violation.
+type Misfit struct {
+	ID      string `json:"id"`
+	Pointer string `json:"pointer"`
+	Detail  string `json:"detail"`
+}
+
+// countMisfits checks the stored objects against each schema that an apply would begin to use.
+func (p *Plan) countMisfits(s session) error {
+	for _, c := range p.Changes {
+		if c.identity.kind != contractKind || c.Action == Remove || c.Action == Drift || !c.changesVerdicts() {
+			continue
+		}
+
+		if err := p.checkObjects(s, c); err != nil {
+			return fmt.Errorf("check the objects of the type %s: %w", c.Name, err)
+		}
+
+		at := p.model.file.locate(c.identity, "")
+		var problem Problem
+
+		switch m := c.Misfits; {
+		case !m.Checked:
+			problem = at.problem("objects-unchecked", "could not check the stored objects of the type "+c.Name,
+				"get the permission data.read with weir principal permit")
+		case m.Count > 0:
+			problem = at.problem("objects-invalid",
+				fmt.Sprintf("%d of %d stored objects of the type %s would not fit", m.Count, m.Objects, c.Name),
+				"change them with weir object rewrite")
+		default:
+			continue
+		}
+
+		if p.options.AllowMisfits || c.to["mode"] != contract.ModeEnforce {
+			p.Findings = append(p.Findings, problem)
+		} else {
+			problem.Fix += ", or pass --allow-misfits"
+			p.Errors = append(p.Errors, problem)
+		}
+	}
+
+	return nil
+}
+
+// changesVerdicts reports whether the change of a contract may refuse data that it has accepted.
+func (c *Change) changesVerdicts() bool {
+	differs := func(name string) bool { return !equal(c.from[name], c.to[name]) }
+	if equal(c.to["schema"], object{}) {
+		return false
+	}
+
+	return slices.ContainsFunc([]string{"schema", "formats", "edition"}, differs) ||
+		(differs("mode") && c.to["mode"] == contract.ModeEnforce)
+}
+
+// checkObjects sets the misfits of a change.
+func (p *Plan) checkObjects(s session, c *Change) error {
+	m := &Misfits{Checked: true}
+	c.Misfits = m
+
+	// The first object registers its type, so a new application needs no permission for its data.
+	if _, err := s.call(objects.GetType.Operation, object{"name": c.Name}); hasCode(err, fault.NotFound) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+
+	input := object{"type": c.Name, "all_data": true}
+	for _, name := range []string{"schema", "formats", "edition"} {
+		input[name] = c.to[name]
+	}
+
+	err := s.pages(contract.Check.Operation, input, func(page object) {
+		m.add(page)
+		for _, x := range findingsOf(page) {
+			if warning := p.model.file.warning(c.identity, x); !slices.Contains(p.Findings, warning) {
+				p.Findings = append(p.Findings, warning)
+			}
+		}
+	})
+	if hasCode(err, fault.PermissionDenied) {
+		*m = Misfits{}
+		return nil
+	}
+
+	return err
+}
+
+// add counts a page of contract.check.
+func (m *Misfits) add(page object) {
+	m.Objects += asInteger(page["checked"])
+	for _, item := range asList(page["items"]) {
+		m.Count++
+		if len(m.Examples) == maxExamples {
+			continue
+		}
+
+		example := Misfit{ID: asText(asObject(item)["id"])}
+		if violations := asList(asObject(item)["errors"]); len(violations) > 0 {
+			example.Pointer = asText(asObject(violations[0])["pointer"])
+			example.Detail = asText(asObject(violations[0])["detail"])
+		}
+
+		m.Examples = append(m.Examples, example)
+	}
+}
