@@ -20,6 +20,7 @@ import (
 	"github.com/weir-store/weir/cmd/weir/handbook"
 	"github.com/weir-store/weir/cmd/weir/launch"
 	"github.com/weir-store/weir/cmd/weir/login"
+	"github.com/weir-store/weir/cmd/weir/models"
 	"github.com/weir-store/weir/cmd/weir/obs"
 	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/cmd/weir/remote"
@@ -79,6 +80,7 @@ func commandGroups(target *remote.Target) []commandGroup {
 	}
 	return []commandGroup{
 		{"Files", files},
+		{"Data model", []*cobra.Command{models.Command(target)}},
 		{"Cluster", []*cobra.Command{newDB(target), database.Health(target)}},
 		{"Running nodes", []*cobra.Command{launch.Serve(), launch.Dev(), newTour(), launch.Config(&target.Output), obs.Command(target), bench.Command(target)}},
 		{"Client", []*cobra.Command{login.Command(target), login.Logout(target), login.Whoami(target), login.Contexts(target), newBatch(target), undo.Command(target), bridge.Command(target)}},

@@ -47,11 +47,18 @@ class Store:
     """Starts `weir dev` on a free loopback port. The node stops with close, or when this process ends in any way.
 
     The program is WEIR_BINARY, or weir in the path. data names a folder that is kept; without it, the node removes its
-    data when it stops. flags are further flags of `weir dev`. The other WEIR_ variables do not reach the node.
+    data when it stops. model names the file of a model, which the node applies at its start. flags are further
+    flags of `weir dev`. The other WEIR_ variables do not reach the node.
 
     An assertion raises AssertionError if it does not hold, and otherwise returns True."""
 
-    def __init__(self, data: Union[str, os.PathLike[str], None] = None, *, flags: Sequence[str] = ()):
+    def __init__(
+        self,
+        data: Union[str, os.PathLike[str], None] = None,
+        *,
+        flags: Sequence[str] = (),
+        model: Union[str, os.PathLike[str], None] = None,
+    ):
         name = os.environ.get("WEIR_BINARY") or "weir"
         program = shutil.which(name)
         if program is None:
@@ -59,6 +66,8 @@ class Store:
         command = [program, "dev", "--until-eof", "--listen=127.0.0.1:0", "--min-free-share=0", *flags]
         if data is not None:
             command.append(f"--data={os.path.abspath(data)}")
+        if model is not None:
+            command.append(f"--model={os.path.abspath(model)}")
         env = {key: value for key, value in os.environ.items() if not key.startswith("WEIR_")}
         self._owner = os.getpid()
         self._log = tempfile.TemporaryFile()

@@ -83,11 +83,18 @@ func Dev() *cobra.Command {
 	}
 	settingFlags(c, func(s *setting.Setting) bool { return !s.Node }, devDefaults)
 	untilEOF := c.Flags().Bool("until-eof", false, "stop when standard input closes, so that the node ends with the program that started it")
+	modelFile := c.Flags().String("model", "", "file of a model to apply at the start; see weir model apply")
 	c.RunE = func(c *cobra.Command, _ []string) (err error) {
 		s, err := read(c, "", devDefaults, setting.Load)
 		if err != nil {
 			return err
 		}
+
+		applyModel, err := loadModel(c, *modelFile)
+		if err != nil {
+			return err
+		}
+
 		s.Advertise = "" // a setting of a cluster
 		if err := s.CheckHTTP(); err != nil {
 			return err
@@ -121,7 +128,14 @@ func Dev() *cobra.Command {
 				stop()
 			}()
 		}
-		return serve(ctx, config, s, func(n *server.Node) error { return printInstructions(c.OutOrStdout(), n, s) })
+
+		return serve(ctx, config, s, func(n *server.Node) error {
+			if err := applyModel(ctx, n, s); err != nil {
+				return err
+			}
+
+			return printInstructions(c.OutOrStdout(), n, s)
+		})
 	}
 	return c
 }
