@@ -8,9 +8,7 @@ for user in 1:Ann 2:Ben 3:Cem 5:Eve; do
 		psql -XAtq -F ' ' -P null=null -c "SET ROLE planner_app; SET app.user_id = ${user%:*}" -c "
 			WITH changed AS (UPDATE ${type}s SET $column = $column RETURNING id)
 			SELECT '$user', '$type', id, user_id, $target, id IN (SELECT id FROM changed) FROM ${type}s" | sed 's/^/postgres /'
-		for scope in "" "--scope-id $published"; do
-			WEIR_TOKEN=$token weir object list --type $type $scope -o json | jq -r ".items[] | \"\(.id) \(.data.id) \(.owner_id) \(.data.$target)\""
-		done | sort -u | while read -r id rest; do
+		WEIR_TOKEN=$token weir object list --type $type -o json | jq -r ".items[] | \"\(.id) \(.data.id) \(.owner_id) \(.data.$target)\"" | while read -r id rest; do
 			changes=f
 			WEIR_TOKEN=$token weir object modify $id --set '{"seen":true}' > /dev/null 2>&1 && changes=t
 			echo "weir $user $type $rest $changes" | sed -f former.sed
@@ -23,6 +21,10 @@ WEIR_TOKEN=$ben weir object modify $(new_id task-ids.csv 3) --set '{"approved":t
 WEIR_TOKEN=$ben weir object modify $(new_id task-ids.csv 3) --set '{"parent_id":null}' || echo "keys stay"
 WEIR_TOKEN=$(login Ann) weir object modify $(new_id task-ids.csv 3) --set '{"approved":true}' -o json
 WEIR_TOKEN=$ben weir object create --type note --data '{"task_id":"'$(new_id task-ids.csv 2)'"}' || echo "one note"
+weir object delete $(new_id task-ids.csv 3) --act-as $(new_id user-ids.csv 1)
+weir object delete $(new_id note-ids.csv 2) --act-as $(new_id user-ids.csv 2)
+weir object delete $(new_id task-ids.csv 2) --act-as $(new_id user-ids.csv 2)
+weir object delete $(new_id task-ids.csv 1) --act-as $(new_id user-ids.csv 1) || echo "a private note restricts"
 weir principal resume $(new_id user-ids.csv 4)
 weir object delete $(new_id project-ids.csv 2) --act-as $(new_id user-ids.csv 4)
 await tombstoned weir object list --type task --include tombstoned --owned-only --act-as $(new_id user-ids.csv 3)
