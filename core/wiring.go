@@ -214,6 +214,10 @@ func objectChecks() objects.Wiring {
 				Since: feature.PersonalObjects, Run: tenancy.CheckPersonalRestore,
 			},
 			{Name: "retain_until", Files: removals | rollbacks, Run: objects.CheckRetained},
+			{
+				Name: "defaults", Objects: creations, Since: feature.ContractDefaults,
+				Applies: contract.HasDefaults, Run: contract.AddDefaults,
+			},
 		},
 		BeforeStore: []objects.Check{
 			{

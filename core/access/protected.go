@@ -55,6 +55,10 @@ func checkPaths(tx *op.Tx, c *objects.Mutation, action string) error {
 	}
 
 	changed, err := c.ChangedPaths(tx, p.paths, action == "create")
+	if err == nil && action == "create" && len(changed) > 0 {
+		changed, err = p.withoutDefaults(tx, c, changed)
+	}
+
 	if err != nil {
 		return err
 	}

@@ -31,8 +31,11 @@ var RemainingTexts = []RemainingText{
 		},
 	},
 	{
-		Reason:  "It is a name in the data model of an organization",
-		Members: []string{"contract.set type field_order references.path references.type", "invitation.create pre_tuples.relation", "unique.create type name paths"},
+		Reason: "It is a name in the data model of an organization",
+		Members: []string{
+			"contract.set type field_order label references.path references.type", "invitation.create pre_tuples.relation",
+			"unique.create type name paths",
+		},
 	},
 	{
 		Reason:  "It is a part of an organization's agreement with a partner",

@@ -54,6 +54,7 @@ func ofContract(v *op.View, c *contract.Contract, withReferences bool) []finding
 	}
 
 	found := slices.Concat(ofContractType(v, c), ofSchema(v, c), ofMisspeltProperties(v, c), ofRenamed(v, c))
+	found = append(found, ofLabel(v, c)...)
 	if withReferences {
 		found = slices.Concat(found, ofReferences(v, c), ofEarlierReferrers(v, c), ofPersonalTargets(v, c))
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/registry/contract"
 	"github.com/weir-store/weir/core/similar"
@@ -20,7 +21,7 @@ const maxSchemaFindings = 20
 // it accepts them. Definitions that nothing refers to are not examined.
 func ofSchema(v *op.View, c *contract.Contract) []finding {
 	root := schemaOf(v, c)
-	search := schemaSearch{contract: c, seen: map[*canon.Value]bool{}}
+	search := schemaSearch{contract: c, seen: map[*canon.Value]bool{}, defaults: problemsOfDefaults(v, c)}
 	search.visit(root, &describedValue{isData: true, node: &fieldNode{schemas: []subschema{root}}})
 
 	if search.annotated.value != nil {
@@ -70,6 +71,8 @@ type schemaSearch struct {
 	refuses bool
 	// annotated is the first format that the contract's setting turns off.
 	annotated subschema
+	// defaults is the result of problemsOfDefaults.
+	defaults map[string]fault.Item
 }
 
 // describedValue is the value in the data to which a subschema applies.
@@ -168,6 +171,10 @@ func (x *schemaSearch) checkUnknown(held subschema) {
 	if name == "writeOnly" && held.isBool(true) {
 		x.ignored("keyword-ignored", held, "because a contract hides nothing from readers",
 			"hide the field with a redaction rule, and remove the keyword")
+	}
+
+	if name == "default" {
+		x.checkDefault(held)
 	}
 
 	if isAnnotation(name) || len(x.found) == maxSchemaFindings {

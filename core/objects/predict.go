@@ -15,24 +15,29 @@ func draft(tx *op.Tx, environment, scope urn.ID, items ...CreateInput) error {
 	environment = cmp.Or(environment, tx.Workspace())
 	org, err := expectedOrg(tx.Rehearsal.View.SharingInto(scope), environment)
 	for i := 0; i < len(items) && err == nil; i++ {
-		h, data := newHeader(tx, "", items[i].Type, org, HomeOf(environment)), tx.TextOf(items[i].Data)
-		if tx.Concealed {
-			_, err = h.askSealed(tx, "", data, reasonOf(tx, items[i].Reason, created))
+		c := &Mutation{
+			Effect: change.Create, Path: change.Request, Draft: true,
+			After: newHeader(tx, "", items[i].Type, org, HomeOf(environment)), Content: tx.TextOf(items[i].Data),
+			reason: reasonOf(tx, items[i].Reason, created),
 		}
-		if err == nil {
-			c := &Mutation{Effect: change.Create, Path: change.Request, After: h, Content: data, Draft: true}
-			err = c.checkDraft(tx)
-		}
+		err = c.checkDraft(tx)
 	}
 	return err
 }
 
-// checkDraft runs the checks of a new object that is not stored, in the order of commit.
+// checkDraft asks the questions of a new object that is not stored, in the order of commit.
 func (c *Mutation) checkDraft(tx *op.Tx) error {
 	wiring := state.Wired[Wiring](tx)
 	if err := c.check(tx, wiring.BeforeSeal); err != nil {
 		return err
 	}
+
+	if tx.Concealed {
+		if _, err := c.After.askSealed(tx, "", c.Content, c.reason); err != nil {
+			return err
+		}
+	}
+
 	return c.check(tx, wiring.AfterStore)
 }
 

@@ -17,6 +17,8 @@ import (
 type Protection struct {
 	RuleID urn.ID
 	Paths  []string
+	// OfCluster reports that the rule has no home.
+	OfCluster bool
 }
 
 // AnyProtects reports whether an active rule denies changes of paths. It reads a single small row.
@@ -53,7 +55,8 @@ func (d *Denials) protectionsIn(list []*row, r *Request, scope urn.ID, roles fun
 	slices.SortFunc(list, compareRules)
 	for _, rule := range list {
 		if rule.Body.When.hold(&f) {
-			found = append(found, Protection{rule.ID, rule.Body.When.values(attrPaths)})
+			_, hasHome := rule.homeRight()
+			found = append(found, Protection{rule.ID, rule.Body.When.values(attrPaths), !hasHome})
 		}
 	}
 	return found

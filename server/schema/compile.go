@@ -99,7 +99,8 @@ func compile(schema contract.Schema, turn op.Turn) (_ compiled, f *fault.Fault) 
 	for _, s := range c.all {
 		c.refuseCycles(s.node, s.at, states)
 	}
-	return compiled{root, c.steps}, nil
+
+	return compiled{root, c.steps, c.compileDefaults(root)}, nil
 }
 
 func refuse(at, code, format string, args ...any) {

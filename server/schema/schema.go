@@ -28,8 +28,9 @@ type Validator struct {
 
 // compiled is a schema, and the steps that its compilation took. It is never changed.
 type compiled struct {
-	root  *node
-	steps int
+	root     *node
+	steps    int
+	defaults defaults
 }
 
 // New returns a Validator with an empty cache.

@@ -369,7 +369,8 @@ func TestNothingIsScannedBelowTheLevel(t *testing.T) {
 // A member that takes a credential must be declared secret. Otherwise the scan refuses its legitimate use, and the log stores it.
 func TestCredentialsInCommandsAreDeclaredSecret(t *testing.T) {
 	t.Parallel()
-	notCredentials := []string{"lease_token", "unique_key", "concurrency_key", "verifier_key"}
+	notCredentials := []string{"lease_token", "unique_key", "concurrency_key", "verifier_key", "model_key"}
+
 	var check func(name string, s *op.Shape, nested bool)
 	check = func(name string, s *op.Shape, nested bool) {
 		if s.Elem != nil {

@@ -23,7 +23,9 @@ una scope.project {"id":"$scp","object_id":"$obj"} prj=id`)
 }
 
 // publicReads are the operations that public access allows without a credential.
-var publicReads = []string{"access.check", "file.get", "file.list", "object.count", "object.get", "object.list"}
+var publicReads = []string{
+	"access.check", "file.get", "file.list", "object.count", "object.get", "object.list", "scope.list",
+}
 
 // readsWithCredential are the other queries whose answers depend on public access. object.export only warns.
 var readsWithCredential = []string{"access.actions", "object.export", "object.render", "template.render"}
@@ -57,7 +59,10 @@ func TestVisitorsGetOnlyPublicReads(t *testing.T) {
 	}
 	slices.Sort(declared)
 	slices.Sort(answered)
-	withoutDownload := slices.DeleteFunc(slices.Clone(publicReads), func(name string) bool { return name == "file.get" }) // the object has no file
+
+	// The object has no file, and the scope has no model_key.
+	unanswered := func(name string) bool { return name == "file.get" || name == "scope.list" }
+	withoutDownload := slices.DeleteFunc(slices.Clone(publicReads), unanswered)
 	if !slices.Equal(declared, publicReads) || !slices.Equal(slices.Compact(answered), withoutDownload) {
 		t.Errorf("%v are public, and %v have answered; want %v", declared, answered, publicReads)
 	}

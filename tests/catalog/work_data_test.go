@@ -65,8 +65,12 @@ var workOfData = workTable{
 	"hold.release":         nil,
 	"object.cascade":       {{name: "referrers", sparse: true, grow: cascadeMostReferrers}},
 	"object.create":        {{name: "types", sparse: true, grow: createAnotherType}, {name: "hooks", sparse: true, grow: mostHooks}, {name: "references", sparse: true, grow: createWithMostReferences}},
-	"object.create_many":   {{name: "constraints", sparse: true, grow: createUnderConstraints}, {name: "shares", sparse: true, grow: createAndShareMost}},
-	"object.delete":        {{name: "hooks", sparse: true, grow: deleteLargestWithHooks}, {name: "referrers", sparse: true, grow: deleteBesideReferrers}},
+	"object.create_many": {
+		{name: "constraints", sparse: true, grow: createUnderConstraints},
+		{name: "defaults", sparse: true, grow: createWithDefaults},
+		{name: "shares", sparse: true, grow: createAndShareMost},
+	},
+	"object.delete": {{name: "hooks", sparse: true, grow: deleteLargestWithHooks}, {name: "referrers", sparse: true, grow: deleteBesideReferrers}},
 	"object.import": {
 		{name: "channels", sparse: true, grow: importThroughChannels},
 		{name: "unchanged", sparse: true, grow: importUnchanged},

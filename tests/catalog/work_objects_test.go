@@ -75,6 +75,13 @@ func createUnderConstraints(w *workStore) {
 	w.measure(`alice object.create_many {"items":%s}`, numberedList(manyItems, `{"type":"item","data":{"n":#}}`))
 }
 
+func createWithDefaults(w *workStore) {
+	w.do(`root contract.set {"type":"item","defaults":true,"schema":{"properties":{"state":{"default":"new"}}}}`)
+	w.do(`root rule.create {"name":"r","rule_type":"access","effect":"deny","conditions":{"paths":["state"]}} rule=id`)
+	w.do(`root rule.bind {"id":"$rule","target_type":"object_type","target_id":"item"}`)
+	w.measure(`alice object.create_many {"items":%s}`, numberedList(manyItems, `{"type":"item","data":{"n":#}}`))
+}
+
 func patchUnderProtections(w *workStore) {
 	w.do(`alice object.update {"id":"$note","data":%s}`, largestData)
 	for i := range 100 {

@@ -50,6 +50,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Role]{
 		return Role{}, fault.New(fault.AlreadyExists, "a role with this name exists or existed; choose another name, or restore the "+
 			"archived role by a rollback")
 	}
+
 	target := op.Target{Entity: Entity, ID: urn.ID(in.Name)}
 	if err := tx.RequireGrantable("create", target, in.Permissions...); err != nil {
 		return Role{}, err
@@ -60,6 +61,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Role]{
 	if f := CheckSupported(tx, in.Permissions...); f != nil {
 		return Role{}, f
 	}
+
 	n := len(state.Take(roles.Under(tx), maxRoles))
 	state.Charge(tx, n*state.RecordWork/2)
 	if n == maxRoles {
@@ -69,6 +71,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Role]{
 	if f != nil {
 		return Role{}, f
 	}
+
 	r := &Role{
 		Name: in.Name, Description: in.Description, Permissions: ordered(in.Permissions), Lifecycle: Active,
 		CreatedAt: tx.Time(), CreatedBy: tx.Caller.ID, Version: 1, EntryID: e.ID, ModelKey: in.ModelKey,
@@ -133,6 +136,7 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Role]{
 	if f := tx.CheckVersion(r.Version, in.Version); f != nil {
 		return Role{}, f
 	}
+
 	before := *r
 	r.Description = optional.Or(in.Description, r.Description)
 	if in.Permissions != nil {
@@ -145,10 +149,12 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Role]{
 	if err := tx.RequireAll("update", target, difference(before.Permissions, r.Permissions)...); err != nil {
 		return Role{}, err
 	}
+
 	r.ModelKey = in.ModelKey.Or(r.ModelKey)
 	if err := modelkey.CheckChange(tx, "update", target, before.ModelKey, r.ModelKey); err != nil {
 		return Role{}, err
 	}
+
 	if f := CheckSupported(tx, added...); f != nil {
 		return Role{}, f
 	}

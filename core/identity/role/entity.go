@@ -45,6 +45,7 @@ var _ = op.NewRowEntity(Ops, op.RowEntity[Role]{
 		if next.content() == now.content() {
 			return op.NothingToRevert("the role is as it was")
 		}
+
 		gives := next.Permissions
 		if now.Lifecycle == Active {
 			gives = difference(gives, now.Permissions)
@@ -56,6 +57,7 @@ var _ = op.NewRowEntity(Ops, op.RowEntity[Role]{
 		if err := modelkey.CheckChange(tx, "rollback", target, now.ModelKey, next.ModelKey); err != nil {
 			return err
 		}
+
 		next.write(tx)
 		return tx.RunCallbacks(Update.Operation, UpdateInput{Name: next.Name, Permissions: next.Permissions})
 	},

@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/unique"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/registry/contract"
 	"github.com/weir-store/weir/core/rules/quota"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
@@ -161,7 +162,16 @@ func (m *importer) holder(item ImportItem) (urn.ID, error) {
 	if err := tenancy.CheckGuest(m.tx.View(), org, ""); err != nil { // the lookup comes before the checks of a change
 		return "", err
 	}
-	return unique.Holder(m.tx, m.in.Key, item.Type, org, m.tx.Caller.ID, m.tx.TextOf(item.Data))
+
+	// A key can include a field with a default. An existing object gets only the data of the item.
+	data := m.tx.TextOf(item.Data)
+	if d := contract.DefaultsOf(m.tx, item.Type, org); d != nil {
+		if data, err = d.AddTo(m.tx, data); err != nil {
+			return "", err
+		}
+	}
+
+	return unique.Holder(m.tx, m.in.Key, item.Type, org, m.tx.Caller.ID, data)
 }
 
 func (m *importer) create(item ImportItem) (ImportResult, error) {

@@ -32,6 +32,7 @@ type PropertyChanges struct {
 var Get = op.NewQuery(Ops, op.Spec[GetInput, ContractVersion]{
 	Name:    "get",
 	Schema:  2,
+	Needs:   Needs,
 	Summary: "Show the contract of a type, or one of its earlier versions.",
 	Route:   "GET /v1/contracts/{type}",
 	Access:  Readable("read"),

@@ -29,6 +29,7 @@ type ListInput struct {
 var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Contract]]{
 	Name:    "list",
 	Schema:  2,
+	Needs:   Needs,
 	Summary: "List the contracts of the cluster, and of the organization that the call names.",
 	Route:   "GET /v1/contracts",
 	Access:  Readable("list"),

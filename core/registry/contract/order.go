@@ -83,6 +83,7 @@ func dataPaths(texts []string, pointer string) (paths []string, _ *fault.Fault) 
 		if len(text) > maxOrderedBytes {
 			return nil, fault.Invalid(at, "must have at most "+strconv.Itoa(maxOrderedBytes)+" bytes")
 		}
+
 		path, f := search.ParsePath(text, at)
 		if f != nil {
 			return nil, f
@@ -93,9 +94,11 @@ func dataPaths(texts []string, pointer string) (paths []string, _ *fault.Fault) 
 		if seen[path.String()] {
 			return nil, fault.Invalid(at, "is an earlier path; name each path once")
 		}
+
 		seen[path.String()] = true
 		paths = append(paths, path.String())
 	}
+
 	return paths, nil
 }
 

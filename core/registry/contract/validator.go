@@ -17,6 +17,12 @@ type Validator interface {
 	// Validate returns at most MaxErrors violations, with pointers that begin with /data and the keyword as their code.
 	// It returns a fault if the schema does not compile, or evaluation-limit if the budget ends before the verdict.
 	Validate(s Schema, data canon.Value, budget *Budget) ([]fault.Item, *fault.Fault)
+	// Fill returns the data with the defaults of their absent fields. The default of an earlier schema takes precedence.
+	// It returns TooLargeWithDefaults if the result exceeds a limit of data, and otherwise the faults of Validate.
+	Fill(all []Schema, data canon.Value, budget *Budget) (canon.Value, *fault.Fault)
+	// CheckDefaults returns the default keywords with a problem, whose code is DefaultUnused or DefaultInvalid. The
+	// result is incomplete if the budget ends.
+	CheckDefaults(s Schema, budget *Budget) []fault.Item
 }
 
 // Needs is the Spec.Needs of operations that use the Validator.
