@@ -86,3 +86,33 @@ func TestContractFormKeepsAndRemovesReferences(t *testing.T) {
 		p.visit("/account")
 	}
 }
+
+func TestLabelsAndModelKeys(t *testing.T) {
+	t.Parallel()
+	w := sharedWorld(t)
+	u := w.newUser(t, "Lea Bell", "admin")
+	u.must(t, "PUT", "/v1/contracts/patron", object{"schema": object{}, "label": []string{"data.given", "data.family"}})
+	u.must(t, "PUT", "/v1/contracts/loan", object{
+		"schema": object{}, "references": []object{{"path": "data.patron", "type": "patron", "on_delete": "restrict"}},
+	})
+	data := object{"title": "Dr", "given": "Ines", "family": "Moor"}
+	patron := u.create(t, "/v1/objects", object{"type": "patron", "data": data})
+	u.create(t, "/v1/objects", object{"type": "loan", "data": object{"patron": patron}})
+	scope := u.create(t, "/v1/scopes", object{"name": "Desk", "model_key": "library/desk"})
+	rule := u.create(t, "/v1/rules", object{
+		"name": "r", "rule_type": "access", "effect": "deny", "model_key": "library/r",
+	})
+
+	p := newPage(t, w.store)
+	p.signInWithKey(u, "/objects/"+patron)
+	p.waitText("h1", "Ines Moor")
+	p.visit("/objects?type=loan")
+	p.waitText("tbody", "Ines Moor")
+
+	p.visit("/rules/" + rule)
+	p.waitText(".facts", "library/r")
+	p.visit("/scopes/" + scope)
+	p.waitText(".facts", "library/desk")
+	p.click("Share an object")
+	p.pick("Object", "Ines Moor")
+}

@@ -268,3 +268,13 @@ func TestPromoteAllFollowsTheSteps(t *testing.T) {
 	r.expect(0, "environment promote cleanup --all")
 	testkit.EqualText(t, r.live("data.n = 1"), 210)
 }
+
+func TestDiffShowsLabels(t *testing.T) {
+	r := newReviewer(t)
+	r.store.Call(r.store.Admin(), "contract.set", `{"type":"ticket","schema":{},"label":["data.number","data.topic"]}`)
+	changed := r.create("", `{"number":1,"topic":"Fire","n":1}`)
+	r.patch(r.branch, changed, `{"n":2}`)
+	created := r.create(r.branch, `{"number":2,"topic":"Flood"}`)
+
+	r.expect(0, "environment diff cleanup", changed+` "1 Fire"`, created+` "2 Flood"`)
+}

@@ -4,15 +4,19 @@ package branches
 import (
 	"context"
 	"fmt"
+	"maps"
 
 	"github.com/spf13/cobra"
 
 	"github.com/weir-store/weir/client"
+	"github.com/weir-store/weir/cmd/weir/names"
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/cmd/weir/verbs"
 	"github.com/weir-store/weir/core/environments/branch"
 	"github.com/weir-store/weir/core/identity"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -33,7 +37,7 @@ func printDiff(c *cobra.Command, runner op.Runner, call *op.Call) error {
 	if err != nil {
 		return err
 	}
-	_, err = fmt.Fprint(c.OutOrStdout(), describe(changes, namesOfAuthors(c.Context(), runner, changes)))
+	_, err = fmt.Fprint(c.OutOrStdout(), describe(changes, namesIn(c.Context(), runner, changes)))
 	return err
 }
 
@@ -51,25 +55,37 @@ func readDiff(ctx context.Context, runner op.Runner, in branch.DiffInput) (chang
 	return changes, nil
 }
 
+// namesIn returns the labels of the objects of some changes, and the names of their authors.
+func namesIn(ctx context.Context, runner op.Runner, changes []*branch.Change) map[urn.ID]string {
+	subjects := slicesx.Map(changes, func(c *branch.Change) names.Subject {
+		return verbs.SubjectOf(c.ID, c.Type, &objects.DiffOutput{Added: c.Added, Removed: c.Removed, Changed: c.Changed})
+	})
+
+	all := namesOfAuthors(ctx, runner, changes)
+	maps.Copy(all, verbs.LabelsOf(ctx, runner, subjects))
+
+	return all
+}
+
 // maxNames is the number of authors whose names are looked up.
 const maxNames = 20
 
 // namesOfAuthors returns the display names of the first authors, as far as the caller can read them.
 func namesOfAuthors(ctx context.Context, runner op.Runner, changes []*branch.Change) map[urn.ID]string {
-	names := map[urn.ID]string{}
+	found := map[urn.ID]string{}
 	for _, change := range changes {
 		for _, author := range change.Authors {
 			if author.ActorName != "" {
-				names[author.ActorID] = author.ActorName
+				found[author.ActorID] = author.ActorName
 			}
 			for _, id := range []urn.ID{author.PrincipalID, author.ActorID} {
-				if _, known := names[id]; known || id == "" || len(names) >= maxNames {
+				if _, known := found[id]; known || id == "" || len(found) >= maxNames {
 					continue
 				}
 				p, _ := identity.Get.Call(ctx, runner, identity.GetInput{ID: id}) // without a name, the diff shows only the ID
-				names[id] = p.DisplayName
+				found[id] = p.DisplayName
 			}
 		}
 	}
-	return names
+	return found
 }

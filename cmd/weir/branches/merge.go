@@ -126,15 +126,17 @@ func (m *merge) review(r *run, changes []*branch.Change, steps int) error {
 	c := m.command
 	confirmed := m.yes || r.input.DryRun || len(changes) == 0
 	asks := !confirmed && terminal.Is(c.InOrStdin()) && terminal.Is(c.ErrOrStderr())
+
 	if asks || m.target.Output.ForPeople() {
 		w := c.OutOrStdout()
 		if asks { // the standard output may be redirected
 			w = c.ErrOrStderr()
 		}
-		if _, err := fmt.Fprint(w, describe(changes, namesOfAuthors(c.Context(), r.runner, changes))); err != nil {
+		if _, err := fmt.Fprint(w, describe(changes, namesIn(c.Context(), r.runner, changes))); err != nil {
 			return err
 		}
 	}
+
 	if err := m.checkMergeable(changes); err != nil && !r.input.DryRun {
 		return err
 	}
@@ -142,6 +144,7 @@ func (m *merge) review(r *run, changes []*branch.Change, steps int) error {
 	if len(created) > 0 && r.input.ScopeID == "" && m.resolve != branch.ResolveReject {
 		c.PrintErrf("warning: %s will be private to you; add --scope-id to share new objects\n", count(len(created), "new object"))
 	}
+
 	switch {
 	case confirmed:
 		return nil

@@ -53,7 +53,12 @@ func (t *text) line(format string, args ...any) {
 }
 
 func (t *text) change(c *branch.Change) {
-	t.line("%s %s %s", c.Change, word(c.Type), c.ID)
+	heading := fmt.Sprintf("%s %s %s", c.Change, word(c.Type), c.ID)
+	if label := t.names[c.ID]; label != "" {
+		heading += " " + string(canon.AppendString(nil, label))
+	}
+
+	t.line("%s", heading)
 	for _, author := range c.Authors {
 		if author.ActorID == "" {
 			t.line("  by %s", t.principal(author.PrincipalID))

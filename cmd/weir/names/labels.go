@@ -3,15 +3,15 @@ package names
 import (
 	"context"
 	"encoding/json"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
-	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/registry/contract"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -40,6 +40,9 @@ type Labeler struct {
 	stopped bool
 	calls   int
 	found   map[urn.ID]string
+
+	contracts        map[typeInOrg][]contract.Contract
+	contractsRefused bool
 }
 
 // Run implements op.Runner, within the limits of the labeler.
@@ -149,19 +152,18 @@ func (l *Labeler) scopes(ctx context.Context, ids []string) {
 	})
 }
 
-// titles finds the titles of objects. Their IDs are generated ones, so they need no escapes in a filter.
+// titles finds the titles of objects: the label of their contract, or else one of TitleMembers.
 func (l *Labeler) titles(ctx context.Context, ids []string) {
-	fields := "data." + strings.Join(TitleMembers, ",data.")
-	for batch := range slices.Chunk(ids, labelBatch) {
-		where := objects.Where{Filter: fmt.Sprintf("id IN ('%s')", strings.Join(batch, "','"))}
-		page, err := objects.List.Call(ctx, l, objects.ListInput{Include: "tombstoned", Where: where, Related: objects.Related{Fields: fields}, Paging: full})
-		if err != nil {
-			return
-		}
-		for _, o := range page.Items {
-			l.found[o.ID] = titleOf(o.Data)
-		}
+	all := l.objectsByID(ctx, ids, titlePaths())
+	for _, o := range all {
+		l.found[o.ID] = titleOf(o.Data)
 	}
+
+	l.addLabels(ctx, all, l.found)
+}
+
+func titlePaths() []string {
+	return slicesx.Map(TitleMembers, func(name string) string { return "data." + name })
 }
 
 func titleOf(data op.JSON) string {

@@ -8,6 +8,7 @@ import (
 	"io"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -48,7 +49,14 @@ func (v *verb) compareNewest() {
 			}
 			lines = slices.Insert(lines, 0, none)
 		}
-		return printLines(c, slices.Insert(lines, 0, fmt.Sprintf("version %d to %d", versions.sent.From, versions.sent.To)))
+
+		id := versions.sent.ID
+		heading := fmt.Sprintf("version %d to %d", versions.sent.From, versions.sent.To)
+		if label := LabelsOf(c.Context(), versions.same, []names.Subject{{ID: id}})[id]; label != "" {
+			heading += " of " + strconv.Quote(label)
+		}
+
+		return printLines(c, slices.Insert(lines, 0, heading))
 	}
 }
 
@@ -58,6 +66,8 @@ type defaultVersions struct {
 	// sent is the last input, and first reports that its default compared version 1 with itself.
 	sent  objects.DiffInput
 	first bool
+	// same has the credential and the revision of that call.
+	same op.Runner
 }
 
 // Run implements op.Runner.
@@ -66,12 +76,18 @@ func (d *defaultVersions) Run(ctx context.Context, call *op.Call) (*op.Reply, er
 		ID       urn.ID
 		From, To *uint64 // the store refuses 0
 	}
+
+	d.same = remote.Adjusting(d.Runner, func(further *op.Call) {
+		further.Token = call.Token
+		further.At = call.At
+		further.Stale = call.Stale
+	})
 	if json.Unmarshal(call.Input, &in) != nil {
 		return d.Runner.Run(ctx, call)
 	}
 	if in.To == nil {
-		same := remote.Adjusting(d.Runner, func(further *op.Call) { further.Token, further.At, further.Stale = call.Token, call.At, call.Stale })
-		page, err := objects.Versions.Call(ctx, same, objects.VersionsInput{ID: in.ID, Order: newestFirst, Paging: op.Paging{Limit: 1}})
+		newest := objects.VersionsInput{ID: in.ID, Order: newestFirst, Paging: op.Paging{Limit: 1}}
+		page, err := objects.Versions.Call(ctx, d.same, newest)
 		if err != nil {
 			return nil, err
 		}
@@ -85,6 +101,30 @@ func (d *defaultVersions) Run(ctx context.Context, call *op.Call) (*op.Reply, er
 	complete := *call
 	complete.Input, _ = op.Marshal(d.sent) // it has only a text and numbers
 	return d.Runner.Run(ctx, &complete)
+}
+
+// LabelsOf returns the labels of the objects of a diff, as far as it finds them in time.
+func LabelsOf(ctx context.Context, runner op.Runner, subjects []names.Subject) map[urn.ID]string {
+	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
+	defer cancel()
+
+	return (&names.Labeler{Runner: runner}).Labels(ctx, subjects)
+}
+
+// SubjectOf returns an object of a diff, with the fields that differ. These have their newest values.
+func SubjectOf(id urn.ID, typ string, d *objects.DiffOutput) names.Subject {
+	members := map[string]op.JSON{}
+	if d != nil {
+		maps.Copy(members, d.Removed)
+		maps.Copy(members, d.Added)
+		for name, change := range d.Changed {
+			members[name] = change.New
+		}
+	}
+
+	data, _ := op.Marshal(members) // the values are JSON
+
+	return names.Subject{ID: id, Type: typ, Data: data}
 }
 
 // linesOfDiff returns a line for each old and each new value.

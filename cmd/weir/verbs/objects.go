@@ -12,6 +12,7 @@ import (
 	"github.com/weir-store/weir/core/objects/search"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/registry/contract"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -81,52 +82,77 @@ func (l *lookup) objectColumns(in *objects.ListInput, s objectSummary) []string 
 	return append(columns, "accepted?", "version?", "updated_at?", "owner_id?")
 }
 
-// dataColumns returns the members of the contract in its order, and then the others. A list of several types has only their titles.
+// dataColumns returns the label, the members of the contract in its order, and then the others. A list of several types
+// has only their labels and titles.
 func (l *lookup) dataColumns(in *objects.ListInput, s objectSummary) (columns []string) {
 	titles := slices.DeleteFunc(slices.Clone(names.TitleMembers), func(name string) bool { return !s.members[name] })
 	members := titles
 	if len(s.types) == 1 || in.Fields != "" {
 		members = slices.Concat(titles, slices.Sorted(maps.Keys(s.members)))
 	}
-	if len(s.types) == 1 && in.Fields == "" {
-		members = append(l.declaredMembers(s), members...)
+
+	if in.Fields == "" {
+		var declared []string
+		columns, declared = l.fromContracts(s)
+		members = append(declared, members...)
 	}
+
+	hasLabel := len(columns) > 0
 	for _, name := range members {
 		columns = append(columns, dataPath(name))
 	}
-	if len(s.types) == 1 && in.Search == "" && len(members) > 0 {
+
+	if len(s.types) == 1 && in.Search == "" && len(members) > 0 && !hasLabel {
 		columns = append(columns, dataPath(slices.Concat(titles, members)[0])+"!") // it keeps its position
 	}
+
 	return columns
 }
 
 func dataPath(members ...string) string { return append(search.Path{search.Data}, members...).String() }
 
-// declaredMembers returns the members in the contracts of objects that have one type.
-func (l *lookup) declaredMembers(s objectSummary) []string {
-	if l.endpoint.Token == "" || s.types[""] {
-		return nil
+// fromContracts returns the columns for the labels of some objects, and the members in their contracts if they have one
+// type.
+func (l *lookup) fromContracts(s objectSummary) (labels, members []string) {
+	if l.endpoint.Token == "" {
+		return nil, nil
 	}
-	own := l.Runner
-	defer func() { l.Runner = own }()
+
+	var org urn.ID
 	delete(s.orgs, "")
-	if e := l.endpoint; e.Org == "" && len(s.orgs) == 1 { // a call sees the contracts of the organization that it names
-		e.Org = slices.Collect(maps.Keys(s.orgs))[0]
-		if inOrg, err := l.target.Dial(e); err == nil {
-			l.Runner = l.like(inOrg)
-		}
+	if l.endpoint.Org == "" && len(s.orgs) == 1 { // a call sees the contracts of the organization that it names
+		org = slices.Collect(maps.Keys(s.orgs))[0]
 	}
+
 	ctx, cancel := context.WithTimeout(l.command.Context(), lookupTimeout)
 	defer cancel()
-	return contractMembers(ctx, l.Labeler, slices.Collect(maps.Keys(s.types))[0])
+
+	for _, typ := range slices.Sorted(maps.Keys(s.types)) {
+		paths := l.LabelOf(ctx, typ, org).Paths()
+		if len(s.types) > 1 {
+			labels = append(labels, slicesx.Map(paths, func(path string) string { return path + "?" })...)
+			continue
+		}
+
+		labels = slicesx.Map(paths, func(path string) string { return path + "?!" })
+		members = membersIn(l.Contracts(ctx, typ, org))
+	}
+
+	return labels, members
 }
 
-// contractMembers returns the members in the contracts of a type. An organization's contract comes first. It ignores errors.
-func contractMembers(ctx context.Context, r op.Runner, objectType string) (members []string) {
+// contractMembers returns the members in the contracts of a type. It ignores errors.
+func contractMembers(ctx context.Context, r op.Runner, objectType string) []string {
 	page, _ := contract.List.Call(ctx, r, contract.ListInput{Type: objectType})
-	for _, c := range slices.Backward(page.Items) {
+	return membersIn(page.Items)
+}
+
+// membersIn returns the members in some contracts. An organization's contract comes first.
+func membersIn(contracts []contract.Contract) (members []string) {
+	for _, c := range slices.Backward(contracts) {
 		members = append(members, c.Fields()...)
 	}
+
 	return members
 }
 

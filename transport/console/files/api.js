@@ -215,13 +215,22 @@ export async function send(name, input, options, read) {
  * @param {Options} [options]
  * @returns {Promise<Output<Name>>}
  */
-export function call(name, input = {}, options = {}) {
-  return send(name, input, options, async (response) => {
+export async function call(name, input = {}, options = {}) {
+  const output = await send(name, input, options, async (response) => {
     const findings = response.headers.get("Weir-Findings"); // of a response without a body
     const text = (await response.text()) || (findings ? `{"findings":${findings}}` : "null");
     return /^(access|audit|cluster|event)\./.test(name) ? JSON.parse(text) : parse(text);
   });
+  await afterCall.run(name, output);
+  options.signal?.throwIfAborted();
+  return output;
 }
+
+/** Loads what is needed to show an output. The module of labels sets it. */
+export const afterCall = {
+  /** @type {(name: string, output: unknown) => Promise<void>} */
+  run: () => Promise.resolve(),
+};
 
 /**
  * Parses JSON, and keeps the digits of numbers that a float would change.

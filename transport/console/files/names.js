@@ -1,5 +1,6 @@
 // Names for IDs. A lookup makes only calls that the API allows, since each refusal would be an entry in the audit trail.
 import { call, Problem } from "./api.js";
+import { labelOf, labelPaths } from "./labels.js";
 import { screenOfID } from "./nouns.js";
 import { collect, pages } from "./pages.js";
 import { holds, me } from "./session.js";
@@ -231,11 +232,12 @@ export function directoryOf(prefix) {
 export const mayRead = async (target, signal) => (await call("access.check", { action: "read", ...target }, { signal })).allowed;
 
 /**
- * Returns the title of an object: a member of its data that names it, or else its ID.
+ * Returns the title of an object: the label of its contract, a member of its data that names it, or else its ID.
  * @param {StoredObject} object
  * @returns {string}
  */
 export function titleOf(object) {
+  if (labelPaths(object).length > 0) return labelOf(object).slice(0, 200) || shortID(object.id);
   return object.data?.[titleMember(object)]?.slice?.(0, 200) ?? shortID(object.id);
 }
 

@@ -6,7 +6,8 @@ import { ago, clock, day, shortID, status, timeText } from "../ui/text.js";
 import { isInstant } from "../ui/zone.js";
 import { href } from "../url.js";
 import { isReference, titleKey, valueOf } from "./columns.js";
-import { hiddenNames, kindOf, literalOf, namesOf } from "./fields.js";
+import { hiddenNames, kindOf, literalOf } from "./fields.js";
+import { namesOf } from "./path.js";
 import { having } from "./filter.js";
 
 /** @typedef {import("./columns.js").DataColumn} DataColumn */

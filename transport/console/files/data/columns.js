@@ -1,11 +1,12 @@
 // The columns that a table can have, those that it has by default, and the user's choice.
-import { isObject } from "../api.js";
+import { labelPaths } from "../labels.js";
 import { titleMember } from "../names.js";
 import { me } from "../session.js";
 import { prefixOf } from "../ui/text.js";
 import { param, update } from "../url.js";
-import { fieldOfValue, fieldsFrom, literalOf, namesOf, pathOf, sampleOf } from "./fields.js";
+import { fieldOfValue, fieldsFrom, literalOf, pathOf, sampleOf } from "./fields.js";
 import { asPath, partsOf, pathsIn } from "./filter.js";
+import { descend, namesOf } from "./path.js";
 
 /** @typedef {import("./fields.js").DataField} DataField */
 
@@ -42,17 +43,6 @@ const propertyColumns = new Map([
  * @returns {unknown}
  */
 export const valueOf = (object, path) => (propertyColumns.has(path) ? object[path] : descend(object.data, namesOf(path)));
-
-/**
- * @param {unknown} value
- * @param {string[]} names
- * @returns {unknown}
- */
-function descend(value, names) {
-  if (names.length === 0) return value;
-  if (Array.isArray(value)) return value.flatMap((item) => descend(item, names) ?? []);
-  return isObject(value) && Object.hasOwn(value, names[0]) ? descend(value[names[0]], names.slice(1)) : undefined;
-}
 
 /** @param {unknown} value */
 export const isReference = (value) => typeof value === "string" && prefixOf(value) === "obj";
@@ -100,8 +90,19 @@ export class Shape {
 
   /** The path of the member that names the objects; empty if they have none. */
   get titlePath() {
+    const [labeled] = this.#labelKeys();
+    if (labeled) return labeled;
     const member = this.samples.map(titleMember).find((name) => name !== "\0");
     return member ? pathOf(member) : "";
+  }
+
+  /** Returns the paths of the label, if the objects have one type. */
+  #labelKeys() {
+    const declared = this.contracts.map((contract) => contract.label).filter(Boolean).pop();
+    const hasOneType = new Set(this.samples.map((o) => o.type)).size === 1;
+    /** @type {string[]} */
+    const paths = declared ?? (hasOneType ? labelPaths(this.samples[0]) : []);
+    return paths.map((path) => pathOf(...namesOf(path)));
   }
 
   /** Returns the keys of the known columns, with the members of maps after each map. */
@@ -122,7 +123,7 @@ export class Shape {
    */
   defaultKeys(query) {
     const asked = [...pathsIn(String(query.filter ?? "")), ...pathsIn(param("order"))];
-    const own = query.type ? this.#keysOfType() : [titleKey, "type", ...this.#sharedKeys()];
+    const own = query.type ? [...this.#labelKeys(), ...this.#keysOfType()] : [titleKey, "type", ...this.#sharedKeys()];
     const last = query.type ? ["updated_at"] : ["owner_id", "updated_at"];
     const added = asked.filter((path) => !last.includes(path) && (own[0] !== titleKey || path !== this.titlePath));
     return [...new Set([...own.slice(0, maxColumns), ...added, ...last])];

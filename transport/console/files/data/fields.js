@@ -3,6 +3,7 @@ import { isObject, Problem } from "../api.js";
 import { collect, pages } from "../pages.js";
 import { holds, me } from "../session.js";
 import { capital, prefixOf } from "../ui/text.js";
+import { namesOf } from "./path.js";
 import { outlineOf } from "./schema.js";
 
 /** @typedef {"text" | "long" | "number" | "boolean" | "choice" | "date" | "time" | "reference" | "list" | "object" | "json"} Kind */
@@ -34,15 +35,6 @@ import { outlineOf } from "./schema.js";
  */
 export const pathOf = (...names) =>
   ["data", ...names.map((name) => (/^[a-z_]\w*$/i.test(name) ? name : "`" + name.replaceAll("`", "``") + "`"))].join(".");
-
-/**
- * Returns the members that a path names below data; none for a property such as created_at.
- * @param {string} path
- */
-export function namesOf(path) {
-  const names = [...path.matchAll(/`((?:[^`]|``)*)`|[^.`]+/g)].map(([plain, quoted]) => quoted?.replaceAll("``", "`") ?? plain);
-  return names[0] === "data" ? names.slice(1) : [];
-}
 
 /**
  * Returns the members below data that the paths in the member redacted can name. Such a path can omit data, or have it.

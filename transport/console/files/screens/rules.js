@@ -22,7 +22,7 @@ export default async function rules(screen) {
     label: "Rules",
     link: (r) => href("rules", r.id),
     columns: [
-      { title: "Rule", cell: (r) => h("bdi", {}, r.name) },
+      { title: "Rule", cell: (r) => [h("bdi", {}, r.name), r.model_key && [" ", h("code", { class: "secondary" }, r.model_key)]] },
       ...findingColumns(operation),
       { title: "Effect", cell: (r) => status(r.effect), width: 96 },
       { title: "Type", cell: (r) => r.rule_type, width: 120, minor: true },

@@ -41,7 +41,8 @@ export default async function scope(screen) {
       beside: [status(s.status), shared && screen.refreshButton(() => shared.reload()), actions([browse, main], more)],
       below: s.description && h("bdi", {}, s.description),
     }),
-    facts(["ID", idText(id, { full: true })], ["Owner", principals.link(s.owner_id)], ["Created", ago(s.created_at)], ["Your level", [mine.level, nowMark()]],
+    facts(["ID", idText(id, { full: true })], ["Model key", s.model_key && h("code", {}, s.model_key)],
+      ["Owner", principals.link(s.owner_id)], ["Created", ago(s.created_at)], ["Your level", [mine.level, nowMark()]],
       ["Public", publicText(s.public)], ["Organization", id.startsWith("org_") && scopes.link(id)]),
     tabs("Parts of the scope", {
       Overview: () => [

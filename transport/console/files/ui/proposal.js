@@ -88,7 +88,7 @@ export class Proposal {
   constructor(change, title, selectable) {
     this.change = change;
     const base = change.conflicts.find((c) => c.path === "")?.base; // of a deleted original, which no list has
-    const name = title ?? titleOf(/** @type {any} */ ({ id: change.id, data: base ?? { ...change.removed, ...change.added } }));
+    const name = title ?? titleOf(/** @type {any} */ ({ id: change.id, type: change.type, data: base ?? { ...change.removed, ...change.added } }));
     this.checkbox = h("input", { type: "checkbox", "aria-label": `Select ${name}` });
     this.element = h("article", { class: "proposal", "data-id": change.id },
       h("header", {}, selectable && this.checkbox,

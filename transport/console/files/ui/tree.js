@@ -28,6 +28,7 @@ function node(screen, scope) {
   const item = h("li", {}, h("div", { class: "node", onkeydown }, opener,
     h("a", { class: "opens", href: href("scopes", scope.id), title: scope.name }, h("bdi", {}, scope.name || scope.id)),
     scope.id.startsWith("org_") && h("span", { class: "tag" }, "organization"),
+    scope.model_key && h("bdi", { class: "tag", title: "Model key" }, scope.model_key),
     h("bdi", { class: "description secondary" }, scope.description),
     h("span", { class: "owner secondary" }, principals.text(scope.owner_id)), status(scope.status)));
   return item;
