@@ -24,7 +24,8 @@ func TestReferencesWarnUntilTheyAreBuilt(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	deletion := &op.Call{Op: "object.delete", Operation: objects.Delete.Operation, Input: op.JSON(`{"id":"` + first + `"}`)}
+	deletion := &op.Call{Op: "object.delete", Operation: objects.Delete.Operation}
+	deletion.Input = op.JSON(`{"id":"` + first + `"}`)
 	if reply, err := alice.Run(t.Context(), deletion); err != nil || !bytes.Contains(reply.Output, []byte("-ignored")) {
 		t.Errorf("object.delete before the build = %+v, %v; want the finding referrers-ignored", reply, err)
 	}

@@ -63,6 +63,27 @@ func TestModifyFormIgnoresTheVersionOfTheScreen(t *testing.T) {
 	}
 }
 
+func TestContractShowsTheBuildOfAReference(t *testing.T) {
+	t.Parallel()
+	w := sharedWorld(t)
+	u := w.newUser(t, "Ines Brandt", "admin")
+	u.must(t, "POST", "/v1/objects", object{"type": "citation", "data": object{"source": "none"}})
+
+	const path = "/v1/contracts/citation"
+	reference := object{"path": "data.source", "type": "paper", "on_delete": "restrict"}
+	reference["existing"] = true
+	reference["all_referrers"] = true
+	u.must(t, "PUT", path, object{"schema": object{}, "references": []object{reference}})
+	until(t, "the build is ready", func() bool {
+		return strings.Contains(fmt.Sprint(u.must(t, "GET", path, nil)["references"]), "status:ready")
+	})
+
+	p := newPage(t, w.store)
+	p.signInWithKey(u, "/contracts/citation")
+	p.waitText("main", "existing objects, all referrers")
+	p.waitText("main", "1 object without a valid target")
+}
+
 func TestContractFormKeepsAndRemovesReferences(t *testing.T) {
 	t.Parallel()
 	w := sharedWorld(t)

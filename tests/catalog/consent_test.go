@@ -57,6 +57,7 @@ func runStories(t *testing.T, file string) {
 			} else if strings.HasPrefix(title, "at level 12") {
 				level = 12
 			}
+
 			p := play(t, testkit.At(t, level), seed, scenario{})
 			for line := range strings.Lines(body) {
 				if line = strings.TrimSpace(line); line == "verify" {

@@ -19,6 +19,7 @@ func cascadeMostReferrers(w *workStore) {
 }
 
 func linkMostReferrers(w *workStore) {
+	w.do(`root contract.archive {"type":"comment"}`) // ends the build of the scenario
 	w.referToNote("keep")
 	w.do(`root contract.set {"type":"item","schema":{},"references":[` +
 		`{"path":"data.note","type":"note","on_delete":"restrict","existing":true}]}`)

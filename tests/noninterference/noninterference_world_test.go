@@ -138,6 +138,7 @@ func newWorld(t *testing.T, s setting, errorf func(string, ...any)) *world {
 	w := &world{Solo: newStore(t, s.level), setting: s, t: t, errorf: errorf, strangers: map[string]bool{}}
 	w.result = result{answers{}, answers{}, map[string]bool{}}
 	log := slog.New(slog.DiscardHandler)
+
 	w.Lead(notify.Task(w.Gateway, new(notify.Totals), log), secretscan.Task(w.Gateway), unique.Task(w.Gateway), cascade.Task(w.Gateway),
 		references.Task(w.Gateway),
 		mail.Task(w.Gateway, w, mail.Template{From: "weir@example.com", PublicURL: "https://app.example/"}, log))

@@ -167,9 +167,11 @@ func answerHeaders(o *op.Operation, created bool) object {
 	if created {
 		all["Location"] = reference("Location")
 	}
+
 	if _, empty := o.Result.(op.Nothing); empty && o.HasFindings {
 		all[wire.HeaderFindings] = reference("Findings")
 	}
+
 	if o.Paged {
 		all["Link"] = reference("Link")
 	}

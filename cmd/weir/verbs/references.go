@@ -41,7 +41,7 @@ func AwaitReferences(c *cobra.Command, target *remote.Target, typ string) error 
 	for round := 0; ; round++ {
 		now, err := contract.Get.Call(c.Context(), runner, contract.GetInput{Type: typ})
 		if err != nil {
-			return fmt.Errorf("the contract was set, but the status of its references is unknown; see weir contract get: %w", err)
+			return fmt.Errorf("the contract was set, but its builds have an unknown status; see weir contract get: %w", err)
 		}
 
 		if !now.IsBuilding() {

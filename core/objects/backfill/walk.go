@@ -74,7 +74,8 @@ func Content(v *op.View, object urn.ID, version uint64) op.JSON {
 
 // FirstRevision returns the first revision of a condition that holds from then until a later revision, the last one.
 func (w *Walk) FirstRevision(last uint64, holds func(past state.View) bool) uint64 {
-	before, first := uint64(1), last
+	before := uint64(1)
+	first := last
 	for ; first-before > 1; w.work++ {
 		middle := before + (first-before)/2
 		w.View.AtRevision(middle, func(past state.View) {

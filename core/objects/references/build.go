@@ -18,10 +18,10 @@ const maxSamples = 20
 type Build struct {
 	ContractID urn.ID `cbor:"1,keyasint"`
 	Path       string `cbor:"2,keyasint"`
-	// OrgID and Type are those of the contract.
+	// OrgID and Type identify the contract.
 	OrgID urn.ID `cbor:"3,keyasint,omitempty"`
 	Type  string `cbor:"4,keyasint"`
-	// Revision is the revision at which the build began. It distinguishes the builds of one reference.
+	// Revision is the revision at which the build began.
 	Revision  uint64 `cbor:"5,keyasint"`
 	StartedBy urn.ID `cbor:"6,keyasint"`
 	Status    string `cbor:"7,keyasint"`

@@ -40,7 +40,7 @@ func (b *Build) Tenant() urn.ID { return b.OrgID }
 // Plan returns the next step. It reads the current content of the objects that existed when the build began, since a
 // write links only the values that it changes. v must have a Sealer.
 func (b *Build) Plan(v *op.View) (in BuildInput, err error) {
-	in = BuildInput{ContractID: b.ContractID, Path: b.Path, Build: b.Revision}
+	in = BuildInput{ContractID: b.ContractID, Path: b.Path}
 	now, ok := findBuild(v, b.ContractID, b.Path)
 	if !ok || now.Revision != b.Revision || now.Status != contract.BuildRunning {
 		return in, nil // it has ended since it was selected

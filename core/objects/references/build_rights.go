@@ -82,7 +82,8 @@ func (p *planner) versionThatSet(h *objects.Header, target urn.ID) *objects.Vers
 		return slices.ContainsFunc(values, func(value contract.Occurrence) bool { return value.ID() == target })
 	}
 
-	without, with := uint64(1), h.Version
+	without := uint64(1)
+	with := h.Version
 	if with > 1 && has(1) {
 		with = 1
 	}

@@ -17,7 +17,6 @@ import (
 type BuildInput struct {
 	ContractID urn.ID `json:"contract_id" op:"required,id=ctr" doc:"the contract"`
 	Path       string `json:"path" op:"required" doc:"the path of the reference"`
-	Build      uint64 `json:"build" op:"required" doc:"the revision at which the build began"`
 	Version    uint64 `json:"version" op:"required" doc:"the version of the contract for which the step was planned"`
 	Aliases    string `json:"aliases,omitempty" doc:"the other paths of the field then, which the contract of the cluster decides"`
 	Removals   uint64 `json:"removals,omitempty" doc:"the number of removed values at that time"`
@@ -39,18 +38,18 @@ type BuildItem struct {
 var linksStay = fault.Reason("reference-build-final", "a build changes no object; change the contract instead")
 
 // BuildStep applies a step that the leader has planned. A step that does not continue the stored progress changes
-// nothing.
+// nothing. Each build begins with a new version of its contract, so the steps of an earlier one have another version.
 var BuildStep = op.NewCommand(contract.Ops, op.Spec[BuildInput, op.Nothing]{
 	Name:    "build",
 	Since:   feature.ReferenceOptions,
 	Summary: "Apply a reference to some existing objects.",
 	Access:  op.Internal("update"),
-	Example: BuildInput{ContractID: "ctr_01890a5d0c1e7000a000000000000001", Path: "data.customer", Build: 1, Version: 1},
+	Example: BuildInput{ContractID: "ctr_01890a5d0c1e7000a000000000000001", Path: "data.customer", Version: 1},
 	Undo:    op.Final(linksStay),
 	Growth:  true,
 }, func(tx *op.Tx, in BuildInput) (op.Nothing, error) {
 	b, ok := findBuild(tx, in.ContractID, in.Path)
-	if !ok || b.Status != contract.BuildRunning || b.Revision != in.Build || b.Position != in.After {
+	if !ok || b.Status != contract.BuildRunning || b.Position != in.After {
 		return op.Nothing{}, nil
 	}
 

@@ -35,15 +35,19 @@ func TestChangesBetweenThePlanAndItsStep(t *testing.T) {
 	)
 
 	for name, test := range map[string]struct{ between, after string }{
-		"another field":   {`una object.patch {"id":"$comment","patch":{"text":"a"}}`, ready + refusal},
-		"another owner":   {`una object.transfer {"id":"$comment","owner_id":"$zoe"}`, ready + deletion},
-		"a removed value": {`una object.patch {"id":"$comment","patch":{"on":null}}`, building + "link\n" + ready + deletion},
+		"another field": {`una object.patch {"id":"$comment","patch":{"text":"a"}}`, ready + refusal},
+		"another owner": {`una object.transfer {"id":"$comment","owner_id":"$zoe"}`, ready + deletion},
+		"a removed value": {
+			`una object.patch {"id":"$comment","patch":{"on":null}}`, building + "link\n" + ready + deletion,
+		},
 		"an added value": {
 			`una object.patch {"id":"$comment","patch":{"on":["$note","$other"]}}`,
 			ready + refusal + `una object.delete {"id":"$other"} -> precondition-failed`,
 		},
-		"a deleted referrer": {`una object.delete {"id":"$comment"}`, `una object.restore {"id":"$comment"}` + "\n" + refusal},
-		"another leader":     {"link", ready + refusal},
+		"a deleted referrer": {
+			`una object.delete {"id":"$comment"}`, `una object.restore {"id":"$comment"}` + "\n" + refusal,
+		},
+		"another leader": {"link", ready + refusal},
 		"another build": {
 			`root contract.archive {"type":"comment"}
 			una object.patch {"id":"$comment","patch":{"on":null}}

@@ -149,7 +149,8 @@ func Restricting(v *op.View, target *objects.Header) iter.Seq[*objects.Header] {
 				return
 			}
 
-			if left--; left == 0 {
+			left--
+			if left == 0 {
 				return
 			}
 		}

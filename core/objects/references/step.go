@@ -93,6 +93,7 @@ func (s *step) advance(p *pending) {
 func (s *step) examine(c *cascade, p *pending) (done bool) {
 	target, _ := objects.Find(s.tx, p.TargetID)
 	root := c.rootEntry(s.tx)
+
 	for {
 		some := state.Take(byTarget.After(s.tx, p.After, p.TargetID, contract.Cascade), readAhead)
 		for _, r := range some {

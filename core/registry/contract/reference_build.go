@@ -23,11 +23,11 @@ const (
 
 // ReferenceBuild is the progress with which a reference is applied to existing objects.
 type ReferenceBuild struct {
-	Status    string   `json:"status,omitempty" doc:"building, ready or failed"`
-	Cause     string   `json:"cause,omitempty" doc:"why it failed: archived if the contract was archived first, or unreadable if the content of an object is damaged"`
+	Status    string   `json:"status,omitempty" op:"enum=building|ready|failed" doc:"building, ready or failed"`
+	Cause     string   `json:"cause,omitempty" op:"enum=archived|unreadable" doc:"why it failed: archived if the contract was archived first, or unreadable if the content of an object is damaged"`
 	Examined  *uint64  `json:"examined,omitempty" doc:"the number of active objects so far; only for cluster administrators, or in an organization for the principal that started the build"`
 	Dangling  *uint64  `json:"dangling,omitempty" doc:"the number of examined objects that have a value without a valid target"`
-	ObjectIDs []urn.ID `json:"object_ids,omitempty" op:"max=20" doc:"some of these objects, as far as you can read them"`
+	ObjectIDs []urn.ID `json:"object_ids,omitempty" op:"max=20,id=obj" doc:"some of these objects, as far as you can read them"`
 }
 
 // StartsBuild reports whether a reference of the next version of the contract needs a new build. Objects change
@@ -48,8 +48,8 @@ func (c *Contract) StartsBuild(next *Content, r ObjectReference) bool {
 }
 
 var cascadeNeedsData = fault.Reason("contract-cascade-needs-data-write",
-	"a cascade with existing lets users delete objects whose owners have not agreed to that, so it requires the permission data.write; "+
-		"ask for it, or set existing to false")
+	"a cascade with existing lets users delete objects whose owners have not agreed to that, so it requires the "+
+		"permission data.write; ask for it, or set existing to false")
 
 // checkBuilds returns an error if some content would apply a cascade to existing objects, and the caller may not change
 // all data. Only cluster administrators may learn that a type has no objects, so only they need no permission for it.
@@ -84,7 +84,8 @@ func MayHaveObjects(v state.View, typ string) bool {
 	seeks := 0 // the type can be known because it was configured
 	for _, h := range objects.OfType(v, typ, "", nil) {
 		state.Charge(v, 2*state.RecordWork)
-		if seeks++; h != nil || seeks > 2*searchedOwners {
+		seeks++
+		if h != nil || seeks > 2*searchedOwners {
 			return true
 		}
 	}

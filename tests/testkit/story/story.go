@@ -124,6 +124,7 @@ func (s *Store) Play(script string) (output []byte) {
 	s.tb.Helper()
 	for line := range strings.Lines(script) {
 		line = strings.TrimSpace(line)
+
 		switch verb, rest, _ := strings.Cut(line, " "); verb {
 		case "", "#":
 		case "seal":
