@@ -297,8 +297,9 @@ func (n *Node) serve(listener net.Listener) error {
 	if err != nil {
 		return err
 	}
+
 	n.http = newHTTPServers(clients, c.Log)
-	n.http.serveClients(listener, n.credentials.serverTLS(), n.fail)
+	n.http.serveClients(delayed(listener, c.AcceptFrom), n.credentials.serverTLS(), n.fail)
 	return n.http.serveOperators(c, ops)
 }
 

@@ -208,7 +208,8 @@ func (a applier) referencesBuilt(id identity) (bool, error) {
 		case build["status"] == contract.BuildRunning:
 			return false, nil
 		case build["status"] == contract.BuildFailed:
-			return false, fmt.Errorf("%w for the reference %s, with the cause %s", errBuild, path, build["cause"])
+			return false, fmt.Errorf("%w for the reference %s, with the cause %s; "+
+				"to repeat it, set existing to false with weir contract set", errBuild, path, build["cause"])
 		case dangling > 0 && a.buildsReference(id, path):
 			findings = append(findings, a.model.file.warning(id, op.GuardFinding{
 				Code: "reference-dangling", Pointer: "/references",

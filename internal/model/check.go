@@ -12,8 +12,11 @@ import (
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
+	principals "github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/similar"
 	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/tenancy/tuple"
 )
 
 // Model is a valid model.
@@ -34,7 +37,7 @@ type Source struct {
 	Stdin io.Reader
 	// Getenv returns the variables of mail templates. It defaults to os.LookupEnv.
 	Getenv func(name string) (value string, set bool)
-	// Lenient accepts a model whose guards have findings.
+	// Lenient accepts a model whose guards have findings, or name kinds of principals and relations of a cluster.
 	Lenient bool
 }
 
@@ -51,7 +54,14 @@ func Load(ctx context.Context, source Source) (*Model, error) {
 	}
 
 	m := &Model{App: f.app, file: f, records: records{}}
-	if err := withScratch(ctx, m.check); err != nil {
+	err = withScratch(ctx, func(s session) error {
+		if source.Lenient {
+			f.introduceWords(s)
+		}
+
+		return m.check(s)
+	})
+	if err != nil {
 		return nil, err
 	}
 
@@ -83,6 +93,25 @@ func (m *Model) check(s session) error {
 	m.Warnings = append(m.findingsIn(normal), m.file.undeclaredTargets()...).sorted()
 
 	return nil
+}
+
+// introduceWords makes an empty store know the kinds of principals and the relations that the rules name. It ignores
+// refusals, since the rule with such a word is refused too, with its line.
+func (f *file) introduceWords(s session) {
+	relations := object{}
+	for _, rule := range f.records.sorted(ruleKind) {
+		conditions := asObject(rule.fields["conditions"])
+		for _, kind := range asTexts(conditions["principal_kind"]) {
+			_, _ = s.call(principals.Create.Operation, object{"kind": kind})
+		}
+
+		for _, action := range asTexts(conditions["action"]) {
+			known := merged(relations, object{action: []object{{"type": "this"}}})
+			if _, err := s.call(tuple.Put.Operation, object{"object_type": "doc", "rules": known}); err == nil {
+				relations = known
+			}
+		}
+	}
 }
 
 // absent returns the names of the fields of a kind that a record does not set.
@@ -162,8 +191,12 @@ func likelyFix(id identity, item fault.Item, at place) string {
 		return ""
 	}
 
-	if fix := suggestion(at.text(), strings.Split(words, ", ")); strings.HasPrefix(fix, "write ") {
-		return fix
+	if meant, ok := similar.Closest(at.text(), strings.Split(words, ", ")); ok {
+		return "write " + meant
+	}
+
+	if strings.Contains(words, ", or ") { // a relation, or the kind of a principal
+		return "if your cluster has this word, pass --strict=false"
 	}
 
 	return ""

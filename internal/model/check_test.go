@@ -3,6 +3,7 @@ package model_test
 import (
 	"encoding/json"
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 
@@ -30,6 +31,7 @@ func TestMistakesHaveTheirLineAndFix(t *testing.T) {
 		{"schema: {properties: {name: {type: string}}}", "schema: absent.json", 7, "absent.json cannot be read"},
 		{"schema: {properties: {name: {type: string}}}", "schema:", 7, "schema is empty"},
 		{"label:", "labels:", 8, "write label"},
+		{"[data.name]", "[data.nmae]", 8, "data.name"},
 		{"phone: {type: string}", "phone: {type: strnig}", 12, "type"},
 		{"phone: {type: string}", "phone: {type: string, maxLenght: 9}", 12, "maxLength"},
 		{"defaults: true", "defaults: yes", 16, "true or false"},
@@ -115,6 +117,19 @@ func TestSchemaFiles(t *testing.T) {
 	}
 
 	testkit.Contains(t, string(m.Types()[0].Schema), `{"b": {"type"`)
+}
+
+func TestWordsOfACluster(t *testing.T) {
+	t.Parallel()
+
+	text := edited(t, crm, "paths: [data.plan]", "principal_kind: robot, action: [approve, read]")
+	_, err := tryLoad(t, text)
+	testkit.Contains(t, fmt.Sprint(err), "line 23", "--strict=false")
+
+	source := model.Source{Name: "-", Stdin: strings.NewReader(text), Getenv: getenv, Lenient: true}
+	if _, err := model.Load(t.Context(), source); err != nil {
+		t.Errorf("a lenient Load returned %v, want no error", err)
+	}
 }
 
 func TestSchemaForEditors(t *testing.T) {

@@ -70,6 +70,17 @@ def test_data_is_kept(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
         assert second.root.object.get(note["id"])["data"] == {"n": 1}
 
 
+def test_model_is_applied(tmp_path: Path) -> None:
+    model = tmp_path / "model.yaml"
+    model.write_text("app: crm\ntypes:\n  note: {schema: {required: [title]}}\n")
+    with Store(model=model) as started, pytest.raises(Exception, match="title"):
+        started.root.object.create(type="note", data={})
+
+    model.write_text("app: crm\ntipes: {}\n")
+    with pytest.raises(RuntimeError, match="line 2"):
+        Store(model=model)
+
+
 def test_missing_program(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("WEIR_BINARY", str(tmp_path / "weir"))
     with pytest.raises(FileNotFoundError, match="WEIR_BINARY"):

@@ -129,10 +129,18 @@ func Dev() *cobra.Command {
 			}()
 		}
 
+		// A program that waits for the node must not find it without its model.
+		applied := make(chan struct{})
+		if c.Flags().Changed("model") {
+			config.AcceptFrom = applied
+		}
+
 		return serve(ctx, config, s, func(n *server.Node) error {
 			if err := applyModel(ctx, n, s); err != nil {
 				return err
 			}
+
+			close(applied)
 
 			return printInstructions(c.OutOrStdout(), n, s)
 		})

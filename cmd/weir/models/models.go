@@ -81,7 +81,7 @@ func connect(target *remote.Target) (op.Runner, error) {
 		}
 	}
 
-	return target.Patient(runner), nil
+	return target.Renewing(target.Patient(runner), endpoint), nil
 }
 
 // checked is the output of weir model check.
