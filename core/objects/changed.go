@@ -82,7 +82,7 @@ func (c *Mutation) renamedFields(tx *op.Tx, paths []datapath.Path) rename.Fields
 		return renamed
 	}
 
-	size := current(tx, c.After).Size
+	size := chargedBlock + current(tx, c.After).Size // small content is not free, since each path walks it
 	if c.Before != nil {
 		size += current(tx, c.Before).Size
 	}

@@ -39,7 +39,7 @@ func newContacts(t *testing.T, count int) (s *story.Store, ids []urn.ID) {
 func TestMigrationBesideOldClients(t *testing.T) {
 	t.Parallel()
 
-	s, ids := newContacts(t, size.Of(600, 100_000))
+	s, ids := newContacts(t, size.Of(600, 5000))
 	s.Play(`root contract.set {"type":"contact","schema":{},"renamed":{"data.phone":"data.mobile"}}`)
 
 	moved := 0

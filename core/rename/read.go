@@ -24,7 +24,7 @@ type Conflict struct {
 
 // Conflict returns the first conflict of one of the fields in some data; nil if it has none.
 func (all Fields) Conflict(data canon.Value, f Field) *Conflict {
-	r := reader{separate: all}
+	r := all.comparing(f)
 	r.read(data, f, 0)
 
 	return r.conflict
@@ -34,7 +34,7 @@ func (all Fields) Conflict(data canon.Value, f Field) *Conflict {
 // its parts. A field with a conflict has no single value, so it always differs.
 func (all Fields) Differs(before, after canon.Value, path Path) bool {
 	return slices.ContainsFunc(append(all.Within(path), all.Of(path)), func(f Field) bool {
-		r := reader{separate: all}
+		r := all.comparing(f)
 		was := r.read(before, f, 0)
 		is := r.read(after, f, 0)
 
@@ -51,9 +51,20 @@ func (f Field) Present(data canon.Value) Field {
 
 // reader finds the value of a field.
 type reader struct {
-	// separate are the fields that are left out of a value that contains them, since they are compared by themselves.
-	separate Fields
+	// inner are the paths that are left out of a value that contains them.
+	inner    []Path
 	conflict *Conflict
+}
+
+// comparing returns a reader for a field. It leaves out the renamed fields within, which are compared by themselves.
+func (all Fields) comparing(f Field) *reader {
+	r := &reader{}
+	paths := slices.Concat(all...)
+	for _, parent := range f {
+		r.inner = append(r.inner, below(paths, parent)...)
+	}
+
+	return r
 }
 
 // reading is a value, and the path at which it was found.
@@ -68,7 +79,7 @@ func (x reading) isAbsent() bool { return x.value.Kind == canon.Null }
 func (r *reader) read(v canon.Value, paths Field, depth int) reading {
 	switch {
 	case len(paths[0]) == depth:
-		return reading{without(v, r.separate.below(paths[0]), depth), paths[0]}
+		return reading{without(v, below(r.inner, paths[0]), depth), paths[0]}
 	case v.Kind == canon.Array:
 		return r.readItems(v, paths, depth)
 	}
@@ -145,13 +156,11 @@ func through(paths []Path, depth int, name string) (some []Path) {
 	return some
 }
 
-// below returns the paths of the fields that lead into a parent.
-func (all Fields) below(parent Path) (inner []Path) {
-	for _, f := range all {
-		for _, path := range f {
-			if isBelow(path, parent) {
-				inner = append(inner, path)
-			}
+// below returns the paths that lead into a parent.
+func below(paths []Path, parent Path) (inner []Path) {
+	for _, path := range paths {
+		if isBelow(path, parent) {
+			inner = append(inner, path)
 		}
 	}
 

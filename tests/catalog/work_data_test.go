@@ -26,11 +26,14 @@ func crowdOfData(w *workStore) {
 }
 
 var workOfData = workTable{
-	"channel.set":        {{name: "channels", grow: setMostChannels}},
-	"content.rewrite":    {{name: "versions", sparse: true, grow: sealMostVersions}},
-	"contract.archive":   nil,
-	"contract.build":     {{name: "objects", sparse: true, grow: linkMostReferrers}},
-	"contract.set":       {{name: "contracts", sparse: true, grow: setAnotherContract}},
+	"channel.set":      {{name: "channels", grow: setMostChannels}},
+	"content.rewrite":  {{name: "versions", sparse: true, grow: sealMostVersions}},
+	"contract.archive": nil,
+	"contract.build":   {{name: "objects", sparse: true, grow: linkMostReferrers}},
+	"contract.set": {
+		{name: "contracts", sparse: true, grow: setAnotherContract},
+		{name: "renamed", sparse: true, grow: setMostRenames},
+	},
 	"deployment.approve": {{name: "gates", sparse: true, grow: approveLargest}},
 	"deployment.cancel":  {{name: "gates", sparse: true, grow: func(w *workStore) { w.onLargestDeployment("cancel") }}},
 	"deployment.create": {

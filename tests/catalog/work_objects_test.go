@@ -156,6 +156,12 @@ func setAnotherContract(w *workStore) {
 	w.measure(`una@org contract.set {"type":"another","schema":{}}`)
 }
 
+func setMostRenames(w *workStore) {
+	w.constrainItems()
+	entries := numberedList(64, `"data.n#":"data.m#"`)
+	w.measure(`root contract.set {"type":"item","schema":{},"renamed":{%s}}`, strings.Trim(entries, "[]"))
+}
+
 func sealMostVersions(w *workStore) {
 	w.scenarioStore = play(w.t, testkit.New(w.t), nil, scenario{}) // the scenario has started the sealing already
 	w.do(`root principal.create {"id":"alice","kind":"user"}`)

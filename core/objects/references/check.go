@@ -16,17 +16,20 @@ func Check(tx *op.Tx, c *objects.Mutation) error {
 	if len(declared) == 0 {
 		return nil
 	}
+
 	c.ChargeParse(tx)
 	x := newComparison(tx, c, declared)
 	differences, err := x.ask(tx)
 	if err != nil || c.Draft {
 		return err
 	}
+
 	for i := range differences {
 		if err := x.admit(tx, &x.declared[i], &differences[i]); err != nil {
 			return err
 		}
 	}
+
 	if takesPart(c.After) {
 		return x.store(tx, differences)
 	}
@@ -87,12 +90,14 @@ func (x *comparison) store(tx *op.Tx, differences []difference) error {
 	if x.before != nil {
 		was = currentRow(tx, x.change.Before)
 	}
+
 	next := &referrer{ID: h.ID, Version: h.Version, LinkedLate: was.LinkedLate}
 	for i, diff := range differences {
 		d := &x.declared[i]
 		if d.OnDelete == contract.Keep {
 			continue
 		}
+
 		x.noteRemovals(tx, d, &diff, was.targetsOf(d))
 		kept, err := x.keptTargets(tx, was, d)
 		if err != nil {
@@ -102,6 +107,7 @@ func (x *comparison) store(tx *op.Tx, differences []difference) error {
 			next.Links = append(next.Links, linkOf(d, targets))
 		}
 	}
+
 	next.charge(tx)
 	next.store(tx, h)
 	return nil

@@ -92,6 +92,7 @@ var Build = op.NewCommand(Ops, op.Spec[BuildInput, op.Nothing]{
 }, func(tx *op.Tx, in BuildInput) (op.Nothing, error) {
 	c, _ := find(tx, urn.ID(in.ConstraintID))
 	w, ok := work.Find(tx, string(in.OrgID), in.Build)
+
 	switch {
 	case in.KeyCheck != "":
 		if c != nil && c.enforcing() && c.KeyCheck != in.KeyCheck {
@@ -120,6 +121,7 @@ func (c *Constraint) advance(tx *op.Tx, w *Work, in *BuildInput) {
 	for _, item := range in.Items {
 		c.add(tx, item)
 	}
+
 	switch {
 	case in.Unreadable:
 		c.Status, c.Cause = Failed, Unreadable
@@ -139,6 +141,7 @@ func (c *Constraint) advance(tx *op.Tx, w *Work, in *BuildInput) {
 		c.save(tx, ActionActivate, &before)
 		return
 	}
+
 	c.discard(tx)
 	c.save(tx, ActionFail, &before)
 }

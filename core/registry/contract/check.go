@@ -166,13 +166,16 @@ func (c *checker) check(o *objects.Object) {
 	if f != nil {
 		errors = []fault.Item{{Pointer: "/data", Code: string(f.Code), Detail: f.Detail}}
 	}
+
 	if c.renamed != nil {
-		c.budget.Spend(len(o.Data) / 2)
+		c.budget.Spend(len(o.Data) / 8 * (4 + len(c.renamed))) // parsing again, and a walk for each field
 		errors = withConflicts(errors, c.renamed, o.Data, c.view.Mask(o.ID))
 	}
+
 	if c.references {
 		errors = append(errors, c.checkReferences(o, MaxErrors-len(errors))...)
 	}
+
 	for _, e := range errors {
 		c.size += 64 + len(e.Pointer) + len(e.Detail)
 	}

@@ -119,11 +119,19 @@ func CoveredTexts(renamed rename.Fields, paths []string) []string {
 
 // ChangedAcross is Changed for a type with some renamed fields. A value that only moves between its paths is unchanged.
 func ChangedAcross(renamed rename.Fields, paths []datapath.Path, before, after canon.Value) []bool {
-	changed := Changed(paths, before, after)
+	if renamed == nil {
+		return Changed(paths, before, after)
+	}
+
+	covered := slicesx.Map(paths, func(path datapath.Path) []datapath.Path { return Covered(renamed, path) })
+	written := Changed(slices.Concat(covered...), before, after)
+
+	changed := make([]bool, len(paths))
 	for i, path := range paths {
-		if renamed != nil && renamed.Covers(path.Names()) {
-			isWritten := slices.Contains(Changed(Covered(renamed, path), before, after), true)
-			changed[i] = isWritten && renamed.Differs(before, after, path.Names())
+		changed[i] = slices.Contains(written[:len(covered[i])], true)
+		written = written[len(covered[i]):]
+		if changed[i] && renamed.Covers(path.Names()) {
+			changed[i] = renamed.Differs(before, after, path.Names())
 		}
 	}
 
