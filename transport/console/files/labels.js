@@ -1,6 +1,5 @@
-// The labels of contracts, which name the objects of a type. They are loaded before the objects reach a screen.
+// The labels of contracts, which name objects by paths into their data. They are loaded before the objects reach a screen.
 import { afterCall, isObject, Problem } from "./api.js";
-import { descend, namesOf } from "./data/path.js";
 import { collect, pages } from "./pages.js";
 import { me } from "./session.js";
 
@@ -60,6 +59,27 @@ afterCall.run = async (name, output) => {
     return request.done;
   }));
 };
+
+/**
+ * Returns the members that a path names below data; none for a property such as created_at.
+ * @param {string} path
+ */
+export function namesOf(path) {
+  const names = [...path.matchAll(/`((?:[^`]|``)*)`|[^.`]+/g)].map(([plain, quoted]) => quoted?.replaceAll("``", "`") ?? plain);
+  return names[0] === "data" ? names.slice(1) : [];
+}
+
+/**
+ * Returns the value below some names. As in a filter, they step into lists.
+ * @param {unknown} value
+ * @param {string[]} names
+ * @returns {unknown}
+ */
+export function descend(value, names) {
+  if (names.length === 0) return value;
+  if (Array.isArray(value)) return value.flatMap((item) => descend(item, names) ?? []);
+  return isObject(value) && Object.hasOwn(value, names[0]) ? descend(value[names[0]], names.slice(1)) : undefined;
+}
 
 /**
  * Returns the paths of the label of an object; none if its contracts have no label.

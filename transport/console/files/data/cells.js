@@ -1,5 +1,6 @@
 // Shows the values of objects by their kinds, with the buttons that filter by them.
 import { isObject } from "../api.js";
+import { namesOf } from "../labels.js";
 import { principals, titleOf } from "../names.js";
 import { button, h } from "../ui/dom.js";
 import { ago, clock, day, shortID, status, timeText } from "../ui/text.js";
@@ -7,7 +8,6 @@ import { isInstant } from "../ui/zone.js";
 import { href } from "../url.js";
 import { isReference, titleKey, valueOf } from "./columns.js";
 import { hiddenNames, kindOf, literalOf } from "./fields.js";
-import { namesOf } from "./path.js";
 import { having } from "./filter.js";
 
 /** @typedef {import("./columns.js").DataColumn} DataColumn */

@@ -1,12 +1,11 @@
 // The columns that a table can have, those that it has by default, and the user's choice.
-import { labelPaths } from "../labels.js";
+import { descend, labelPaths, namesOf } from "../labels.js";
 import { titleMember } from "../names.js";
 import { me } from "../session.js";
 import { prefixOf } from "../ui/text.js";
 import { param, update } from "../url.js";
 import { fieldOfValue, fieldsFrom, literalOf, pathOf, sampleOf } from "./fields.js";
 import { asPath, partsOf, pathsIn } from "./filter.js";
-import { descend, namesOf } from "./path.js";
 
 /** @typedef {import("./fields.js").DataField} DataField */
 

@@ -1,9 +1,9 @@
 // The fields of a type, from its contracts or from the values of its objects, and their paths and values in filters.
 import { isObject, Problem } from "../api.js";
+import { namesOf } from "../labels.js";
 import { collect, pages } from "../pages.js";
 import { holds, me } from "../session.js";
 import { capital, prefixOf } from "../ui/text.js";
-import { namesOf } from "./path.js";
 import { outlineOf } from "./schema.js";
 
 /** @typedef {"text" | "long" | "number" | "boolean" | "choice" | "date" | "time" | "reference" | "list" | "object" | "json"} Kind */

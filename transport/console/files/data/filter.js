@@ -1,7 +1,7 @@
 // Reads and writes the text of filters, and of orders. The node decides whether a text is valid.
+import { namesOf } from "../labels.js";
 import { endOfDay, isInstant, localDay, startOfDay } from "../ui/zone.js";
 import { literalOf, pathOf } from "./fields.js";
-import { namesOf } from "./path.js";
 
 /** The members of an object that are paths besides those in its data. */
 export const properties = ["id", "type", "owner_id", "version", "created_at", "updated_at", "created_by"];
