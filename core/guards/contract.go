@@ -96,16 +96,21 @@ func fieldsUnder(v *op.View, c *contract.Contract) *fields {
 	return declaredFields(v, c.Type, all)
 }
 
+// declaredOrSampled is fieldsUnder, or the fields of a sample of objects if the contracts declare none.
+func declaredOrSampled(v *op.View, c *contract.Contract) *fields {
+	if f := fieldsUnder(v, c); f.declared {
+		return f
+	}
+
+	return sampledFields(v, c.Type)
+}
+
 func ofReferences(v *op.View, c *contract.Contract) (found []finding) {
 	if len(c.References) == 0 {
 		return nil
 	}
 
-	f := fieldsUnder(v, c)
-	if !f.declared {
-		f = sampledFields(v, c.Type)
-	}
-
+	f := declaredOrSampled(v, c)
 	for i, r := range c.References {
 		at := "/references/" + strconv.Itoa(i)
 		found = append(found, f.check([]datapath.Path{datapath.Of(r.Names...)}, at+"/path")...)

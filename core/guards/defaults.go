@@ -28,6 +28,7 @@ func problemsOfDefaults(v *op.View, c *contract.Contract) map[string]fault.Item 
 
 // checkDefault reports a default keyword that has a problem.
 func (x *schemaSearch) checkDefault(held subschema) {
+	x.refuses = x.refuses || x.contract.Defaults // a schema that only fills fields is not a mistake
 	if len(x.defaults) == 0 {
 		return
 	}
@@ -48,11 +49,7 @@ func ofLabel(v *op.View, c *contract.Contract) (found []finding) {
 		return nil
 	}
 
-	f := fieldsUnder(v, c)
-	if !f.declared {
-		f = sampledFields(v, c.Type)
-	}
-
+	f := declaredOrSampled(v, c)
 	for i, text := range c.Label {
 		at := "/label/" + strconv.Itoa(i)
 		if path, invalid := search.ParsePath(text, at); invalid == nil {
