@@ -3,7 +3,6 @@ package model
 import (
 	"slices"
 
-	"github.com/weir-store/weir/core/datapath"
 	"github.com/weir-store/weir/core/op"
 )
 
@@ -55,8 +54,7 @@ func (m *Model) hiddenIn(typ string) (hidden, omitted []string) {
 			continue
 		}
 
-		for written, redaction := range asObject(conditions["redactions"]) {
-			path := datapath.Spell(datapath.Of(namesIn(written)...))
+		for path, redaction := range asObject(conditions["redactions"]) {
 			hidden = append(hidden, path)
 			if asObject(redaction)["strategy"] != "omit" {
 				replaced = append(replaced, path)
