@@ -54,7 +54,7 @@ func startBoard(t *testing.T) board {
 		ports = append(ports, port)
 	}
 	url, temp := startExample(t, exec.Command("../../docs/examples/board/run", ports...))
-	var config struct{ Server, Scope string }
+	var config struct{ Server string }
 	until(t, "the files of the page", func() bool {
 		response, err := loopback.Client.Get(url + "/config.json")
 		if err != nil {
@@ -67,7 +67,11 @@ func startBoard(t *testing.T) board {
 	if err != nil || len(data) != 1 {
 		t.Fatalf("data directories: %v, %v", data, err)
 	}
-	return board{url: url, node: config.Server, scope: config.Scope, data: data[0]}
+
+	scopes := user{node: config.Server}.must(t, "GET", "/v1/scopes?model_key=board/board", nil)["items"].([]any)
+	scope := scopes[0].(map[string]any)["id"].(string)
+
+	return board{url: url, node: config.Server, scope: scope, data: data[0]}
 }
 
 // root returns the administrator of the node.

@@ -1,18 +1,22 @@
-// The page of the board. It checks no permission: model.sh declares them, and Weir enforces them for each call.
-import { Problem, Session } from "./weir/weir.js";
+// The page of the board. It checks no permission: model.yaml declares them, and Weir enforces them for each call.
+import { Client, Problem, Session, filter, typed } from "./weir/weir.js";
 
-/** @typedef {import("./weir/weir.js").schema.Object} Item */
-/** @typedef {Awaited<ReturnType<import("./weir/weir.js").Client["object"]["list"]>>} Page */
-/** @typedef {{profile?: Item, staff: boolean}} Me */
+/** @typedef {import("./model.js").Model} Model The types that weir model types generates from model.yaml. */
+/** @template {keyof Model} T @typedef {import("./weir/weir.js").model.Item<Model, T>} Item */
+/** @template {keyof Model} T @typedef {import("./weir/weir.js").model.Page<Model, T, "data.author">} Page */
+/** @typedef {{profile?: Item<"profile">, staff: boolean}} Me */
 
 const PAGE_SIZE = 20;
 const VOTES = "vote:data.idea";
 const COMMENTS = "comment:data.idea";
 
-/** @type {{server: string, scope: string}} */
-const { server, scope } = await (await fetch("config.json")).json();
+/** @type {{server: string}} */
+const { server } = await (await fetch("config.json")).json();
+const scope = (await new Client(server).scope.list({ model_key: "board/board" })).items[0].id;
 const session = new Session(server, { storage: localStorage, org: "none" }); // posts stay personal even if the user belongs to an organization
 const store = session.client;
+/** @type {import("./weir/weir.js").Typed<Model>} */
+const db = typed(store);
 
 /** @type {Me | undefined} The logged-in user. */
 let me;
@@ -91,23 +95,23 @@ async function loadUser() {
     if (user?.id !== (await session.user())?.id) return; // a later call loads the new user
     profileWatch?.close(); // a concurrent call may have started it
     if (!user) return showUser(undefined);
-    const query = { type: "profile", scope_id: scope, owned_only: true, limit: 1 };
-    profileWatch = store.watch(query, (page) => showUser({ profile: page.items[0], staff }), watchOptions);
+    const query = { scope_id: scope, owned_only: true, limit: 1 };
+    profileWatch = db.profile.watch(query, (page) => showUser({ profile: page.items[0], staff }), watchOptions);
 }
 
 /** @param {Me | undefined} user */
 function showUser(user) {
     me = user;
-    $("#name").textContent = me?.profile?.data?.name ?? "";
+    $("#name").textContent = me?.profile?.data.name ?? "";
     $("#logout").hidden = !me;
     for (const button of document.querySelectorAll(".visitor")) button.toggleAttribute("hidden", Boolean(me));
     showView();
 }
 
-/** Returns the ID of the user's profile. Without one, it asks for a login or a name. */
+/** Returns the ID of the user's profile. Without one, it asks for a login or a name, and returns "". */
 function author() {
     if (!me?.profile) openDialog(me ? "profile" : "login");
-    return me?.profile?.id;
+    return me?.profile?.id ?? "";
 }
 
 /** Handles the link in an e-mail, and removes its token from the URL. */
@@ -142,7 +146,7 @@ onSubmit("reset", async ({ token, password }) => {
     $("#notice").textContent = "Your password is set. You can log in now.";
 });
 onSubmit("profile", async ({ name }) => {
-    await store.object.create({ type: "profile", scope_id: scope, data: { name } });
+    await db.profile.create({ scope_id: scope, data: { name } });
 });
 $("#logout").onclick = reporting(() => session.logout());
 
@@ -152,20 +156,19 @@ $("#logout").onclick = reporting(() => session.logout());
 function showView() {
     const idea = view().get("idea");
     const search = view().get("search") || undefined;
-    const board = { scope_id: scope, expand: "data.author" };
+    const board = { scope_id: scope, expand: /** @type {const} */ ("data.author") };
     const paged = { ...board, limit: PAGE_SIZE, offset: (pageNumber() - 1) * PAGE_SIZE };
-    const ideas = { type: "idea", referrers: `${VOTES},${COMMENTS}` };
+    const ideas = { referrers: `${VOTES},${COMMENTS}` };
 
     for (const watch of watches) watch.close();
     if (idea) {
-        const id = JSON.stringify(idea);
         watches = [
-            store.watch({ ...board, ...ideas, filter: `id = ${id}` }, showIdeas, watchOptions),
-            store.watch({ ...paged, type: "comment", filter: `data.idea = ${id}`, order: "-created_at" }, showComments, watchOptions),
+            db.idea.watch({ ...board, ...ideas, filter: filter`id = ${idea}` }, showIdeas, watchOptions),
+            db.comment.watch({ ...paged, filter: filter`data.idea = ${idea}`, order: "-created_at" }, showComments, watchOptions),
         ];
     } else {
         const order = search ? undefined : "-created_at";
-        watches = [store.watch({ ...paged, ...ideas, search, search_in: search && "data.title,data.text", order }, showIdeas, watchOptions)];
+        watches = [db.idea.watch({ ...paged, ...ideas, search, search_in: search && "data.title,data.text", order }, showIdeas, watchOptions)];
     }
     $("#search").words.value = search ?? "";
     $("#search").hidden = Boolean(idea);
@@ -175,7 +178,7 @@ function showView() {
 
 const pageNumber = () => Math.max(1, parseInt(view().get("page") ?? "") || 1);
 
-/** @param {Page} page */
+/** @param {{has_more: boolean}} page */
 function showPageLinks(page) {
     for (const [id, step, exists] of /** @type {const} */ ([["previous", -1, pageNumber() > 1], ["next", 1, page.has_more]])) {
         const target = view();
@@ -200,7 +203,7 @@ function showCards(list, cards) {
     if (focused) document.getElementById(focused)?.focus();
 }
 
-/** @param {Page} page */
+/** @param {Page<"idea">} page */
 function showIdeas(page) {
     showCards($("#ideas"), page.items.map((idea) => ideaCard(idea, page)));
     $("#empty").hidden = page.items.length > 0;
@@ -208,7 +211,7 @@ function showIdeas(page) {
     if (!view().has("idea")) showPageLinks(page);
 }
 
-/** @param {Page} page */
+/** @param {Page<"comment">} page */
 function showComments(page) {
     showCards($("#comments"), page.items.map((comment) => card("#comment-card", comment, page)));
     showPageLinks(page);
@@ -217,60 +220,60 @@ function showComments(page) {
 /**
  * Returns the name that the unique constraint has checked. An author can also offer a reader a profile outside the board: a draft in an
  * environment, or one whose name a rule of the author's own scope replaces.
- * @param {Item} [profile]
+ * @param {Item<"profile">} [profile]
  */
 const publicName = (profile) => (profile?.environment_id || profile?.redacted ? undefined : profile?.data?.name);
 
 /**
  * Fills a template with what ideas and comments have in common.
  * @param {string} template
- * @param {Item} item
- * @param {Page} page
+ * @param {Item<"idea" | "comment">} item
+ * @param {Page<"idea"> | Page<"comment">} page
  */
 function card(template, item, page) {
     const element = $(template).content.firstElementChild.cloneNode(true);
     element.id = item.id;
-    const name = publicName(page.included?.[item.data?.author]) ?? "A former user";
-    $("p", element).textContent = item.data?.text;
+    const name = publicName(page.included?.[item.data.author]) ?? "A former user";
+    $("p", element).textContent = item.data.text;
     $(".author", element).textContent = `${name}, ${new Date(item.created_at).toLocaleDateString()}`;
     $(".delete", element).hidden = !me?.staff && item.owner_id !== me?.profile?.owner_id;
     $(".delete", element).onclick = reporting(async () => confirm(`Delete this ${item.type}?`) && store.object.delete(item.id));
     return element;
 }
 
-/** @param {Item} idea @param {Page} page */
+/** @param {Item<"idea">} idea @param {Page<"idea">} page */
 function ideaCard(idea, page) {
     const element = card("#idea-card", idea, page);
     const href = `#idea=${idea.id}`;
     const comments = idea.referrers?.[COMMENTS]?.count;
-    Object.assign($("h2 a", element), { href, textContent: idea.data?.title });
+    Object.assign($("h2 a", element), { href, textContent: idea.data.title });
     Object.assign($(".comments", element), { href, textContent: comments === 1 ? "1 comment" : `${comments} comments` });
 
     const votes = idea.referrers?.[VOTES];
     const vote = $(".vote", element);
     Object.assign(vote, { id: `vote-${idea.id}`, textContent: votes?.count, ariaPressed: String(Boolean(votes?.own)) });
-    vote.ariaLabel = `Vote for ${idea.data?.title}, now ${votes?.count}`;
+    vote.ariaLabel = `Vote for ${idea.data.title}, now ${votes?.count}`;
     vote.value = votes?.own ?? "";
     vote.onclick = reporting(async () => {
         if (!me) return openDialog("login");
         if (vote.value) return store.object.delete(vote.value);
-        return store.object.upsert("vote", { key: "once", scope_id: scope, data: { idea: idea.id } });
+        return db.vote.upsert({ key: "once", scope_id: scope, data: { idea: idea.id } });
     });
 
-    const status = idea.data?.status ?? "open";
+    const status = idea.data.status ?? "open";
     const select = $("select", element);
     Object.assign($(".status", element), { textContent: status, hidden: me?.staff }).dataset.status = status;
     Object.assign(select, { id: `status-${idea.id}`, value: status, hidden: !me?.staff });
-    select.onchange = reporting(() => store.object.patch(idea.id, { patch: { status: select.value } }));
+    select.onchange = reporting(() => db.idea.patch(idea.id, { patch: { status: select.value } }));
     return element;
 }
 
 onSubmit("idea", async ({ title, text }) => {
-    const idea = await store.object.create({ type: "idea", scope_id: scope, data: { title, text, author: author() } });
+    const idea = await db.idea.create({ scope_id: scope, data: { title, text, author: author() } });
     location.hash = `idea=${idea.id}`;
 });
 onSubmit("comment", async ({ text }) => {
-    await store.object.create({ type: "comment", scope_id: scope, data: { idea: view().get("idea"), text, author: author() } });
+    await db.comment.create({ scope_id: scope, data: { idea: view().get("idea") ?? "", text, author: author() } });
 });
 $("#comment .primary").onclick = () => Boolean(author());
 $("#suggest").onclick = () => author() && openDialog("idea");

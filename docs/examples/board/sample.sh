@@ -1,7 +1,7 @@
 #!/bin/sh -e
-# Adds sample users and ideas to the board whose scope is the argument. It needs the administrator's key in WEIR_TOKEN.
-board=$1
+# Adds sample users and ideas to the board. It needs the administrator's key in WEIR_TOKEN.
 weir() { command "${WEIR_BINARY:-weir}" "$@" -o name; }
+board=$(weir scope list --model-key board/board)
 
 # as USER TYPE DATA creates an object on the board in the name of a user, and prints its ID.
 as() { weir object create --act-as "$1" --type "$2" --data "$3" --scope-id "$board"; }

@@ -2,9 +2,8 @@
 
 import contextlib
 import functools
-import json
 from pathlib import Path
-from typing import Any, AsyncIterator, Dict, List, Optional
+from typing import Any, AsyncIterator, Dict, List, Optional, cast
 
 import jinja2
 import weir
@@ -12,6 +11,7 @@ import weir.fastapi
 from fastapi import Cookie, Depends, FastAPI, Form, Request, UploadFile
 from fastapi.responses import HTMLResponse, RedirectResponse, Response, StreamingResponse
 from fastapi.staticfiles import StaticFiles
+from model import AsyncModel, IssueCreate, IssuePatch  # generated from model.yaml
 
 HERE = Path(__file__).parent
 STORE, VISITOR, ALL = Depends(weir.fastapi.store), Depends(weir.fastapi.anonymous), weir.OMIT
@@ -40,14 +40,6 @@ async def page(store: weir.AsyncClient, template: str, scope: Optional[str] = No
         values["names"] = {member["principal_id"]: member.get("display_name", "") for member in members}
     values["roles"] = {company["id"]: company.get("role") for company in await every(store.org.list, mine=True)}
     return render(template, me=await store.principal.me(), scopes=await every(store.scope.list, accepted=True, order="name"), **values)
-
-
-async def publish(store: weir.AsyncClient, project: str, type: str, level: str, **data: str) -> str:
-    """Create an object of the project's company and share it into the project, both or neither."""
-    company = (await store.scope.get(project))["parent_id"] or project
-    share = {"id": project, "object_id": {"$result": [0, "id"]}, "level": level}
-    done = await store.in_org(company).batch([{"op": "object.create", "input": {"type": type, "data": data}}, {"op": "scope.project", "input": share}])
-    return str(done["results"][0]["id"])
 
 
 async def project_of(store: weir.AsyncClient, issue: str) -> str:
@@ -117,7 +109,7 @@ async def logout(request: Request, store: weir.AsyncClient = STORE) -> Response:
 async def home(store: weir.AsyncClient = STORE) -> Response:
     """List the issues by company, so that objects which strangers share with the user do not appear."""
     companies = [scope["id"] for scope in await every(store.scope.list, accepted=True) if scope["id"].startswith("org_")]
-    issues = {id: await store.in_org(id).object.list(type="issue", filter="data.status = 'open'", order="-updated_at") for id in companies}
+    issues = {id: await AsyncModel(store.in_org(id)).issue.list(filter="data.status = 'open'", order="-updated_at") for id in companies}
     return await page(store, "home.html", issues=issues)
 
 
@@ -154,9 +146,9 @@ async def remove_member(id: str, membership: str = Form(), store: weir.AsyncClie
 @app.get("/projects/{id}")
 async def project(id: str, q: str = "", status: str = "open", assignee: str = "", cursor: str = "", store: weir.AsyncClient = STORE) -> Response:
     query = {"status": status, "assignee": assignee}
-    filter = " AND ".join(f"data.{field} = {json.dumps(value)}" for field, value in query.items() if value)
+    filter = weir.Filter.all_of(*(weir.Filter("? = ?", weir.Filter.path(field), value) for field, value in query.items() if value))
     words = q + "*" if q[-1:].isalnum() else q  # the last word may be incomplete
-    issues = await store.object.list(type="issue", scope_id=id, filter=filter or ALL, search=words or ALL, order="-updated_at", cursor=cursor or ALL)
+    issues = await AsyncModel(store).issue.list(scope_id=id, filter=filter, search=words or ALL, order="-updated_at", cursor=cursor or ALL)
     staff = []
     with contextlib.suppress(weir.Problem):  # a guest cannot list them
         staff = await every(store.scope.members, (await store.scope.get(id))["parent_id"], names=True)
@@ -174,30 +166,30 @@ async def fields(request: Request) -> Dict[str, str]:
 
 
 @app.post("/projects/{id}/issues")
-async def add_issue(id: str, data: Dict[str, str] = Depends(fields), store: weir.AsyncClient = STORE) -> Response:
-    return redirect("/issues/" + await publish(store, id, "issue", "admin", **data))
+async def add_issue(id: str, data: IssueCreate = Depends(fields), store: weir.AsyncClient = STORE) -> Response:
+    return redirect("/issues/" + (await AsyncModel(store).issue.create(data=data, scope_id=id, level="admin"))["id"])
 
 
 @app.get("/issues/{id}")
 async def issue(id: str, store: weir.AsyncClient = STORE) -> Response:
-    found, project = await store.object.get(id), await project_of(store, id)
+    found, project = await AsyncModel(store).issue.get(id), await project_of(store, id)
     level = (await store.access.check(action="read", object_id=id))["level"]  # selects the buttons; Weir checks each call anyway
     readers = await every(store.access.who, id) if level in ("admin", "owner") else []
-    comments = await every(store.object.list, type="comment", scope_id=project, filter=f"data.issue = {json.dumps(id)}")
+    comments = await every(AsyncModel(store).comment.list, scope_id=project, filter=weir.Filter("data.issue = ?", id))
     history, files = await every(store.temporal.history, "object", id, order="-sequence"), await every(store.file.list, id)
     return await page(store, "issue.html", project, issue=found, level=level, readers=readers, comments=comments, history=history, files=files)
 
 
 @app.post("/issues/{id}")
 async def edit(id: str, version: int = Form(), data: Dict[str, str] = Depends(fields), store: weir.AsyncClient = STORE) -> None:
-    seen = (await store.object.get(id, version=version))["data"]
+    seen = (await AsyncModel(store).issue.get(id, version=version))["data"]
     if changed := {name: value for name, value in data.items() if value != seen.get(name)}:  # keeps what others have changed meanwhile
-        await store.object.patch(id, patch=changed)
+        await AsyncModel(store).issue.patch(id, patch=cast(IssuePatch, changed))
 
 
 @app.post("/issues/{id}/comments")
 async def comment(id: str, text: str = Form(""), store: weir.AsyncClient = STORE) -> None:
-    await publish(store, await project_of(store, id), "comment", "read", issue=id, text=text.strip())
+    await AsyncModel(store).comment.create(data={"issue": id, "text": text.strip()}, scope_id=await project_of(store, id))
 
 
 @app.post("/issues/{id}/undo")

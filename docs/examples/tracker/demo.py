@@ -6,18 +6,14 @@ import socket
 
 import uvicorn  # type: ignore[import]
 import weir.testing
+from model import IssueCreate, Model
 
 PASSWORD = "Correct-Horse-7"
 FLAGS = ["--trusted-proxies=127.0.0.1/32", "--refresh-grace=30s"]  # the tracker logs in and refreshes for each browser
-TEXT, TITLE = {"type": "string", "maxLength": 10000}, {"type": "string", "minLength": 1, "maxLength": 200}
-ISSUE: dict[str, object] = {"title": TITLE, "text": TEXT, "status": {"enum": ["open", "closed"]}, "assignee": TEXT}
-COMMENT: dict[str, object] = {"issue": TEXT, "text": TEXT | {"minLength": 1}}
+MODEL = os.path.join(os.path.dirname(__file__), "model.yaml")
 
 
 def seed(store: weir.testing.Store) -> None:
-    for type, fields in ("issue", ISSUE), ("comment", COMMENT):
-        store.root.contract.set(type, schema={"properties": fields, "required": list(fields)})
-
     def register(name: str, email: str) -> str:
         print(f"  {email:25}{name}")
         return store.root.user.create(display_name=name, email=email, password=PASSWORD)["id"]
@@ -27,11 +23,8 @@ def seed(store: weir.testing.Store) -> None:
         store.root.acting_as(owner).scope.add_members(id, members=[{"principal_id": user, "role": role} for user, role in members.items()])
         return id
 
-    def write(user: str, project: str, type: str, **data: str) -> str:
-        client = store.root.acting_as(user).in_org(store.root.scope.get(project)["parent_id"] or "")
-        id = client.object.create(type=type, data=data if type == "comment" else {"status": "open", "assignee": "", **data})["id"]
-        client.scope.project(project, object_id=id, level="read" if type == "comment" else "admin")
-        return id
+    def write(user: str, project: str, issue: IssueCreate) -> str:
+        return Model(store.root.acting_as(user)).issue.create(data=issue, scope_id=project, level="admin")["id"]
 
     ann, bob = register("Ann Archer", "ann@acme.example"), register("Bob Baker", "bob@acme.example")
     gina, carl = register("Gina Green", "gina@globex.example"), register("Carl Cole", "carl@contractor.example")
@@ -42,16 +35,16 @@ def seed(store: weir.testing.Store) -> None:
     for owner, company, user, role in (ann, acme, bob, "member"), (ann, acme, carl, "guest"), (gina, globex, carl, "guest"):
         store.root.acting_as(owner).org.add_member(company, usr_id=user, role=role)
     shop, payroll = project(ann, acme, "Web shop", {bob: "admin", carl: "editor"}), project(ann, acme, "Payroll", {bob: "viewer"})
-    write(gina, project(gina, globex, "Mobile app", {carl: "editor"}), "issue", title="Crash at start", text="Only in flight mode.", assignee=carl)
-    write(ann, payroll, "issue", title="Bonus is paid twice", text="It affects three people in sales.", assignee=ann)
-    write(ann, shop, "issue", title="Logo is blurred", text="We need an SVG file.", status="closed", assignee=bob)
-    write(carl, shop, "issue", title="Search ignores accents", text="A search for cafe does not find Café Crème.")
-    checkout = write(bob, shop, "issue", title="Checkout fails with a voucher", text="Enter SPRING10 and press Pay. The page stays empty.")
-    store.root.acting_as(ann).object.patch(checkout, patch={"assignee": carl})
-    write(carl, shop, "comment", issue=checkout, text="The total becomes negative. I will fix it today.")
+    write(gina, project(gina, globex, "Mobile app", {carl: "editor"}), {"title": "Crash at start", "text": "Only in flight mode.", "assignee": carl})
+    write(ann, payroll, {"title": "Bonus is paid twice", "text": "It affects three people in sales.", "assignee": ann})
+    write(ann, shop, {"title": "Logo is blurred", "text": "We need an SVG file.", "status": "closed", "assignee": bob})
+    write(carl, shop, {"title": "Search ignores accents", "text": "A search for cafe does not find Café Crème."})
+    checkout = write(bob, shop, {"title": "Checkout fails with a voucher", "text": "Enter SPRING10 and press Pay. The page stays empty."})
+    Model(store.root.acting_as(ann)).issue.patch(checkout, patch={"assignee": carl})
+    Model(store.root.acting_as(carl)).comment.create(data={"issue": checkout, "text": "The total becomes negative. I will fix it today."}, scope_id=shop)
 
 
-with socket.create_server(("127.0.0.1", int(os.environ["PORT"]))) as listener, weir.testing.Store(flags=FLAGS) as store:
+with socket.create_server(("127.0.0.1", int(os.environ["PORT"]))) as listener, weir.testing.Store(model=MODEL, flags=FLAGS) as store:
     seed(store)
     os.environ["WEIR_SERVER"] = store.url
     print(f"Weir's console is at {store.url}/console, and its key in {store.data}/root.key")
