@@ -35,15 +35,15 @@ type Reference[D any] interface {
 // Object is an object with decoded data. If the response has none, Data is zero and Object.Data is nil.
 type Object[D any] struct {
 	objects.Object
-	Data D
+	Data D `json:"data"`
 }
 
 // Page is a page of a list.
 type Page[D any] struct {
 	op.Page[objects.Object]
-	Items []Object[D]
+	Items []Object[D] `json:"items"`
 	// Misfits has the objects that are missing from Items. One of them must not make the whole list fail.
-	Misfits []*MisfitError
+	Misfits []*MisfitError `json:"-"`
 }
 
 // MisfitError reports an object that does not fit the generated type. If a write returns it, the write has succeeded.

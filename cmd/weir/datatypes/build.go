@@ -11,7 +11,7 @@ type builder struct {
 	language language
 	// prefix begins the names of all records.
 	prefix string
-	// root is the whole schema, and marks are those of the data.
+	// root is the whole schema. marks are relative to the data.
 	root  *node
 	marks []mark
 
@@ -163,7 +163,7 @@ func (b *builder) addScalars(s *shape, terms union) (items, objects union) {
 	return items, objects
 }
 
-// nameOf returns the preferred name of a type for some schemas: that of a definition, or else that of the place.
+// nameOf returns the preferred name of a type for some schemas. A definition takes precedence over the place.
 func (b *builder) nameOf(t term, p place) string {
 	for i, n := range t {
 		// A definition that is only a part, such as a base in allOf, does not name the whole.

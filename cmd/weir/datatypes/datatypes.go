@@ -22,7 +22,7 @@ type Type struct {
 	Schema []byte
 	// Defaults reports that a create fills absent fields from the schema's defaults.
 	Defaults bool
-	// Hidden has the paths that a redaction can hide. A reader may get a string in their place, or nothing.
+	// Hidden has the paths that a redaction can hide, as its rule spells them. A reader may get a string, or nothing.
 	Hidden []string
 	// Omitted has the paths of Hidden that all their redactions omit, so that no string replaces them.
 	Omitted []string

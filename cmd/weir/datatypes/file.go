@@ -46,7 +46,7 @@ func (f *file) find(name string) *objectType {
 	return nil
 }
 
-// nameTypes gives unique names to all types. Those of the data come first, so that a new field renames none of them.
+// nameTypes gives unique names to all types. The data are named first, so that a new field cannot rename them.
 func (f *file) nameTypes() {
 	for _, t := range f.types {
 		t.identifiers[read] = f.names.claim(exported(t.name))

@@ -49,11 +49,7 @@ func (p *project) startNode() {
 	p.t.Cleanup(func() { check(p.t, node.Close()) })
 	p.env = append(p.env, "WEIR_SERVER="+node.Nodes()[0], "WEIR_TOKEN="+node.Root)
 
-	for _, name := range []string{"company", "contact", "tree"} {
-		p.run(p.binary, "contract", "set", name, "--schema", "@schemas/"+name+".json")
-	}
-	p.run(p.binary, "unique", "create", "company", "name", "--paths", "data.name", "--per", "cluster")
-
+	p.run(p.binary, "model", "apply", "model.yaml", "--yes")
 	root := strings.TrimSpace(p.run(p.binary, "principal", "me", "-o", "name"))
 	p.env = append(p.env, "REDACTION="+fmt.Sprintf(redaction, root))
 }

@@ -100,7 +100,7 @@ func (s *shape) readScalars() kinds {
 	return s.scalars
 }
 
-// each calls visit for a shape and for those of its items and values.
+// each calls visit for a shape, its items and its values.
 func (s *shape) each(visit func(*shape)) {
 	if s != nil {
 		visit(s)

@@ -35,6 +35,8 @@ for await (const item of pages((cursor) => db.company.list({ cursor }))) expect<
 expect((await db.contact.count()).count, 1);
 expect(await db.contact.get(acme.id).catch((error: unknown) => error instanceof Problem && error.code), "not-found");
 
+expect((await db.contact.create({ data: { name: "Ben", email: "ben@example.com", salary: 1 } })).data.plan, "free");
+
 const tree = await db.tree.create({ data: { value: 1, children: [{ value: 2, next: null, flag: true }] } });
 expect(tree.data.children?.[0]?.value, 2);
 const odd = await db["2 awkward-names"].create({ data: { class: "a", "2fa": true, "": "b", same: { kind: "b", value: 1 }, pair: ["a", 1] } });
@@ -44,10 +46,6 @@ await db.class.create({ data: { anything: [1] } });
 await client.rule.create(JSON.parse((globalThis as any).process.env.REDACTION));
 const hidden = (await db.contact.get(ann.id)).data;
 expect([hidden.salary, hidden.email], ["[REDACTED]", undefined]);
-
-export async function withDefault(): Promise<unknown> {
-    return db.contact.create({ data: { name: "Ben", email: "ben@example.com", salary: 1 } });
-}
 
 export async function mistakes(contact: Contact): Promise<void> {
     const valid = { name: "Ben", email: "ben@example.com", salary: 1 };

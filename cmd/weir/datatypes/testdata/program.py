@@ -66,10 +66,7 @@ async def hidden() -> None:
 
 client.rule.create(**json.loads(os.environ["REDACTION"]))
 asyncio.run(hidden())
-
-
-def with_default() -> None:
-    db.contact.create(data={"name": "Ben", "email": "ben@example.com", "salary": 1})
+assert db.contact.create(data={"name": "Ben", "email": "ben@example.com", "salary": 1})["data"]["plan"] == "free"
 
 
 async def mistakes(contact: Contact, other: AsyncModel) -> Optional[int]:

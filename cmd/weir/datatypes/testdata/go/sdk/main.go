@@ -38,8 +38,9 @@ func main() {
 	must(companies.Update(ctx, acme.Data, weir.ObjectUpdateInput{ID: acme.ID}))
 
 	for _, name := range []string{"Ann", "Ben", "Cy"} {
-		data := crm.ContactCreate{Name: name, Plan: new(crm.ContactPlanPro), Company: new(crm.CompanyID(acme.ID))}
+		data := crm.ContactCreate{Name: name, Company: new(crm.CompanyID(acme.ID))}
 		created := must(contacts.Create(ctx, data, weir.ObjectCreateInput{}))
+		expect(created.Data.Plan, crm.ContactPlanFree)
 		must(contacts.Patch(ctx, crm.ContactPatch{Mobile: crm.Some("1")}, weir.ObjectPatchInput{ID: created.ID}))
 	}
 
