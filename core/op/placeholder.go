@@ -10,7 +10,7 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
-// The digits of a placeholder are those of an ID from the first minutes of 1970, with a number in the middle.
+// A placeholder looks like an ID from the first minutes of 1970, with a number in the middle.
 const (
 	placeholderStart = "0000000"
 	placeholderEnd   = "70008000000000000000"
@@ -21,7 +21,8 @@ const (
 func IsPlaceholder(id urn.ID) bool {
 	digits := string(id[max(0, len(id)-idDigits):])
 
-	return len(digits) == idDigits && strings.HasPrefix(digits, placeholderStart) && strings.HasSuffix(digits, placeholderEnd)
+	return len(digits) == idDigits &&
+		strings.HasPrefix(digits, placeholderStart) && strings.HasSuffix(digits, placeholderEnd)
 }
 
 // placeholders numbers the results that one input refers to. Different results get different IDs, so that the

@@ -183,12 +183,14 @@ func (v *validator) operation(ctx context.Context, call *op.Call, caller *op.Cal
 	if err != nil {
 		return err
 	}
+
 	checked := input
 	if c.entry.Batch {
 		if checked, err = v.checkReferences(ctx, o, input, i); err != nil {
 			return err
 		}
 	}
+
 	in, err := v.decode(ctx, call, caller, o, checked)
 	if err != nil {
 		return err

@@ -145,7 +145,7 @@ func TestNestedResults(t *testing.T) {
 
 		conditions := results[5]["conditions"].(map[string]any)
 		if conditions["unless_member_of"] != results[0]["id"] || conditions["object_type"] != "note" {
-			t.Errorf("%s: the rule has the conditions %v, want the scope %v and the type note", name, conditions, results[0]["id"])
+			t.Errorf("%s: got the conditions %v, want the scope %v and the type note", name, conditions, results[0]["id"])
 		}
 
 		bindings, _ := json.Marshal(s.Call(root, "rule.bindings", `{"id":%q}`, results[5]["id"]))
@@ -163,7 +163,7 @@ func TestNestedResults(t *testing.T) {
 
 func TestNestedResultOfTheWrongKindChangesNothing(t *testing.T) {
 	s := testkit.New(t)
-	wrong := strings.Replace(nestedResults, `"unless_member_of": {"$result": [0,`, `"unless_member_of": {"$result": [4,`, 1)
+	wrong := strings.Replace(nestedResults, `member_of": {"$result": [0,`, `member_of": {"$result": [4,`, 1)
 	_, err := runResultsBatch(t, s.As(s.Root), wrong)
 	testkit.ExpectCode(t, "a batch with an object in unless_member_of", err, fault.ValidationFailed)
 
