@@ -40,6 +40,7 @@ var adjustments = map[string]func(*verb){
 	"subscription.set":    (*verb).describeEnd,
 	"upload.append":       (*verb).appendInput,
 	"usage.record":        (*verb).failWithItems,
+	"user.update":         (*verb).acceptSavedUser,
 }
 
 // describeEnd names the flag that ends a subscription, in place of the null of the API.

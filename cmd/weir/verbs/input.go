@@ -238,7 +238,7 @@ func (v *verb) input(args []string, r *record) ([]byte, error) {
 	for i, f := range v.path {
 		name := strings.ToUpper(v.form.word(f))
 		if i >= len(args) {
-			if value, ok := r.member(f); ok {
+			if value, ok := v.savedArgument(f, r); ok {
 				add(f.Name, value.Append(nil))
 			} else if value, ok := v.base.inherited(f, r); ok {
 				add(f.Name, value.Append(nil))

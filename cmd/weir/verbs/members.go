@@ -56,7 +56,14 @@ func (v *verb) isInput(name string) bool {
 }
 
 func (v *verb) isUnknown(m canon.Member) bool {
-	return !v.isInput(m.Name) && memberShape(v.op.Output.Row(), m.Name) == nil && memberShape(v.nodeRecord, m.Name) == nil
+	outputs := []*op.Shape{v.op.Output.Row(), v.savedShape("get"), v.nodeRecord}
+	if list := memberShape(v.savedShape("list"), v.listName()); list != nil {
+		outputs = append(outputs, list.Elem)
+	}
+
+	has := func(s *op.Shape) bool { return memberShape(s, m.Name) != nil }
+
+	return !v.isInput(m.Name) && !slices.ContainsFunc(outputs, has)
 }
 
 func (v *verb) unknownField(r *record, name string) error {

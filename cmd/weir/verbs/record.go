@@ -48,7 +48,7 @@ func (r *record) place(pointer string) string {
 
 // readRecords returns the objects in a file for an operation. Lists, also in the form in which the
 // store returns them, contain one for each item.
-func readRecords(o *op.Operation, stdin io.Reader, name string) ([]*record, error) {
+func readRecords(o *op.Operation, listName string, stdin io.Reader, name string) ([]*record, error) {
 	raw, err := ReadFile(stdin, name)
 	if err != nil { // without the name, which may be the rest of a secret that begins with -f
 		problem := "can't be read: " + cmp.Or(errors.Unwrap(err), err).Error()
@@ -61,13 +61,15 @@ func readRecords(o *op.Operation, stdin io.Reader, name string) ([]*record, erro
 	if err != nil {
 		return nil, &failure.UsageError{Key: name, Problem: err.Error()}
 	}
+
 	var found []*record
 	for _, d := range documents {
 		r := &record{Value: d.Value, file: name, from: d}
 		list := r.Value
-		if items, ok := r.Get("items"); ok && items.Kind == canon.Array {
-			if _, known := o.Input.Field("items"); !known {
-				list, r.at = items, "/items"
+		if items, ok := r.Get(listName); ok && items.Kind == canon.Array {
+			if _, known := o.Input.Field(listName); !known {
+				list = items
+				r.at = "/" + listName
 			}
 		}
 		if list.Kind != canon.Array {
@@ -90,7 +92,7 @@ func (r *record) member(f *op.Field) (canon.Value, bool) {
 		return canon.Value{}, false
 	}
 	v, ok := r.Get(f.Name)
-	return v, ok && (v.Kind != canon.Null || f.Patch || f.Nullable)
+	return v, ok && (v.Kind != canon.Null || f.Patch || f.Nullable || (f.Required && f.Form == op.FormAny))
 }
 
 // encode returns the value of a member as JSON. An Ordered member keeps the order of the file.
@@ -121,13 +123,16 @@ func (v *verb) records(c *cobra.Command) ([]*record, error) {
 		return nil, nil
 	}
 
-	found, err := readRecords(v.op, c.InOrStdin(), v.file)
+	found, err := readRecords(v.op, v.listName(), c.InOrStdin(), v.file)
 	if err != nil {
 		return nil, err
 	}
 
 	for _, r := range found {
 		v.setAsideNames(r)
+		v.dropVoidVersion(r)
+		v.unpackQuotas(r)
+		v.warnOfLostSecret(r)
 	}
 
 	return found, v.checkMembers(found...)

@@ -36,7 +36,10 @@ func Commands(sets []*op.Set, target *remote.Target) []*cobra.Command {
 				byName[set.Noun] = noun
 				nouns = append(nouns, noun)
 			}
-			noun.AddCommand(derivedForm(o).newVerb(o, target).command)
+
+			v := derivedForm(o).newVerb(o, target)
+			v.set = set
+			noun.AddCommand(v.command)
 		}
 	}
 	return nouns
@@ -85,6 +88,8 @@ type verb struct {
 	inputs  []*input
 	layout  output.Layout
 	printer Printer
+	// set has the other operations of the noun; nil for a hand-written command.
+	set *op.Set
 	// wrap returns the runner for the call, if the command does more than call its operation.
 	wrap func(c *cobra.Command, runner op.Runner, finder *names.Finder) (op.Runner, error)
 	// perform makes the call and prints its result, if that is not done in the usual way.
