@@ -15,6 +15,7 @@ import (
 	"github.com/weir-store/weir/cmd/weir/plugins"
 	"github.com/weir-store/weir/cmd/weir/prune"
 	"github.com/weir-store/weir/cmd/weir/remote"
+	"github.com/weir-store/weir/cmd/weir/rewrite"
 	"github.com/weir-store/weir/cmd/weir/secretenv"
 	"github.com/weir-store/weir/cmd/weir/team"
 	"github.com/weir-store/weir/cmd/weir/verbs"
@@ -71,6 +72,7 @@ func handWritten(set *op.Set, target *remote.Target) []*cobra.Command {
 	if commands := verbPackages[set]; commands != nil {
 		return commands(target)
 	}
+
 	switch set {
 	case audit.Ops:
 		return []*cobra.Command{keyrings.CheckData(newVerify(target)), newExport(target), prune.Command(target)}
@@ -83,7 +85,8 @@ func handWritten(set *op.Set, target *remote.Target) []*cobra.Command {
 	case keys.Ops:
 		return []*cobra.Command{keyrings.Check(&target.Output), keyrings.Rewrap(&target.Output), keyrings.Recover(&target.Output)}
 	case objects.Ops:
-		return append(verbs.Sharing(target), verbs.History(target), editor.Command(target), bulk.ObjectParse(target), bulk.ObjectRender(target))
+		return append(verbs.Sharing(target), verbs.History(target), editor.Command(target),
+			bulk.ObjectParse(target), bulk.ObjectRender(target), rewrite.Command(target))
 	case system.Ops:
 		return []*cobra.Command{newScrub(target), newSeries(target), newHeal(target), launch.Join(), newRecover(target), newRotateKeys(target), database.RaiseLevel(target)}
 	case unique.Ops:

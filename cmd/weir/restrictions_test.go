@@ -38,7 +38,7 @@ var calling = map[string]string{
 	"deployment work": "tgt_" + someDigits + " --exec true", "dx migrations check": "", "erasure create": "--subject-id ann --reason request --yes", "export": "out.jsonl",
 	"impersonation start": "--user-id ann --reason ticket-4711", "import": "rows.jsonl --type note", "job work": "--queue q --exec true", "login": "", "mcp": "",
 	"object create": "--type note --data {}", "object edit": "obj_" + someDigits, "object list": "", "event tail": "",
-	"principal give-role": "ann admin", "principal permit": "ann --permission audit.read",
+	"principal give-role": "ann admin", "principal permit": "ann --permission audit.read", "object rewrite": "note --jq .",
 	"secret import": "app.env", "secret run": "--env-file refs.env -- true", "user export": "", "user import": "users.jsonl", "whoami": "",
 }
 

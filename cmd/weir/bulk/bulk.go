@@ -5,7 +5,6 @@ import (
 	"context"
 	"os"
 	"runtime/debug"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -17,8 +16,6 @@ import (
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/internal/sleep"
-	"github.com/weir-store/weir/transport/wire"
 )
 
 // Commands returns weir import and weir export.
@@ -53,12 +50,7 @@ func connect(ctx context.Context, target *remote.Target, scope, environment *urn
 	if err == nil && *environment != "" {
 		*environment, err = target.ID(ctx, endpoint, names.Reference{Place: "--environment-id", Text: string(*environment), Prefixes: []string{urn.PrefixEnvironment}})
 	}
-	return forLongSeries(target, runner, endpoint), endpoint, err
-}
-
-// forLongSeries returns a runner that renews its session, waits for rate limits, and applies the timeout to each call.
-func forLongSeries(target *remote.Target, runner op.Runner, endpoint remote.Endpoint) op.Runner {
-	return throttled{target.Renewing(target.Patient(runner), endpoint)}
+	return target.ForLongSeries(runner, endpoint), endpoint, err
 }
 
 // caller returns the principal of the calls; nothing if it may not read itself.
@@ -68,24 +60,6 @@ func caller(ctx context.Context, runner op.Runner) (urn.ID, error) {
 		return "", &failure.CallError{Err: err}
 	}
 	return me.ID, nil
-}
-
-// throttled waits for a rate limit as long as it takes. The client retries other failures, such as a change of the leader, until the timeout.
-type throttled struct{ op.Runner }
-
-// Run implements op.Runner.
-func (t throttled) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
-	for {
-		reply, err := t.Runner.Run(ctx, call)
-		f, ok := fault.Of(err)
-		if !ok || f.Code != fault.RateLimited {
-			return reply, err
-		}
-		seconds, _ := wire.RetryAfter(f) // 0 if it is absent
-		if !sleep.For(ctx, time.Duration(max(seconds, 1))*time.Second) {
-			return nil, ctx.Err()
-		}
-	}
 }
 
 // flagNames maps the members of the operations to flags.

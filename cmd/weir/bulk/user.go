@@ -92,7 +92,7 @@ func (e *userExport) connect(ctx context.Context, target *remote.Target, args []
 	if err != nil {
 		return "", err
 	}
-	e.runner = forLongSeries(target, runner, endpoint)
+	e.runner = target.ForLongSeries(runner, endpoint)
 	if len(args) == 1 {
 		return target.ID(ctx, endpoint, names.Reference{Place: "ID", Text: args[0], Prefixes: []string{names.Principal}})
 	}

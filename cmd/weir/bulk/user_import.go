@@ -127,7 +127,9 @@ func (u *userImport) send(rows []*userRow, file, id string, target *remote.Targe
 	if err != nil {
 		return err
 	}
-	s := &userSender{runner: remote.Adjusting(forLongSeries(target, runner, endpoint), func(call *op.Call) { call.RequestID = id }), file: file}
+
+	runner = target.ForLongSeries(runner, endpoint)
+	s := &userSender{runner: remote.Adjusting(runner, func(call *op.Call) { call.RequestID = id }), file: file}
 	if s.me, err = caller(ctx, s.runner); err != nil {
 		return err
 	}
