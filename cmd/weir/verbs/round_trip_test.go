@@ -46,6 +46,13 @@ var roundTrips = []roundTrip{
 			` --references {"path":"data.a","type":"note","on_delete":"restrict"}`,
 		"contract get note", "contract set",
 	},
+	{
+		`contract set note --schema {"properties":{"b":{"default":1}}} --renamed {"data.a":"data.b"} --defaults` +
+			` --label data.b --model-key app/note --references {"path":"data.c","type":"note","existing":true}`,
+		"contract get note", "contract set",
+	},
+	{"scope update SCOPE --model-key app/staff", "scope get SCOPE", "scope update"},
+	{accessRule + " --model-key app/r", "rule get ID", "rule update"},
 	{"environment create --name e", "environment get ID", "environment update"},
 	{"environment create --name e --keep", "environment get ID", "environment update"},
 	{"inbox create --name i --scope-id SCOPE", "inbox get ID", "inbox update"},
