@@ -17,7 +17,7 @@ import (
 // while the node is stopped; the node builds the index again.
 const indexDir = "audit-index"
 
-// indexMemTable is enough for a segment. Segments that are not on disk yet are built again
+// indexMemTable is enough for a batch. Segments that are not on disk yet are built again
 // after a crash.
 const indexMemTable = 16 << 20
 

@@ -237,15 +237,40 @@ func (x *Index) add(v state.View, m *mark) error {
 	if err != nil {
 		return err
 	}
-	writes := []storage.Write{{Key: markKey, Value: b, Volatile: true}}
+	writes := make([]storage.Write, 0, len(lists)+1)
 	for h, list := range lists {
 		writes = append(writes, storage.Write{Key: posting(h, m.Next), Value: list})
 	}
-	err = x.own.Apply(&storage.Batch{Commits: []storage.Commit{{Revision: x.own.Published() + 1, Writes: writes}}})
-	if err != nil {
+	if err := x.write(append(writes, storage.Write{Key: markKey, Value: b, Volatile: true})); err != nil {
 		return fmt.Errorf("auditindex: %w", err)
 	}
 	m.Last = last
+	return nil
+}
+
+// The limits of one batch, which the small memtable of the index can hold.
+const (
+	batchWrites = 8192
+	batchBytes  = 512 << 10
+)
+
+// write applies writes in order, in as many batches as they need: the entries of lists can name millions of objects.
+// Queries ignore the postings of a segment until the mark includes it.
+func (x *Index) write(writes []storage.Write) error {
+	for len(writes) > 0 {
+		n := 0
+		for size := 0; n < min(len(writes), batchWrites) && size < batchBytes; n++ {
+			size += len(writes[n].Key) + len(writes[n].Value)
+		}
+
+		commit := storage.Commit{Revision: x.own.Published() + 1, Writes: writes[:n]}
+		if err := x.own.Apply(&storage.Batch{Commits: []storage.Commit{commit}}); err != nil {
+			return err
+		}
+
+		writes = writes[n:]
+	}
+
 	return nil
 }
 
