@@ -1,6 +1,7 @@
 package objects
 
 import (
+	"bytes"
 	"cmp"
 	"fmt"
 	"iter"
@@ -9,7 +10,9 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects/search"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/storage/key"
 )
 
 // IsInAllData reports whether a call with all_data can reach the object. Files, imports, drafts and the other objects
@@ -87,44 +90,70 @@ func (*allSelection) Cacheable() bool { return false }
 
 func (*allSelection) Gate([]*search.Table) search.Gate { return nil }
 
-// Others returns all objects of the type, in the order of the indexes of owners.
+// Others returns all objects of the type, in the order of their IDs. Until the loop ends, the query reads their rows by
+// scans, which are faster than point reads and leave the cache of rows alone. So it must keep no content.
 func (s *allSelection) Others(offered bool) iter.Seq[urn.ID] {
 	return func(yield func(urn.ID) bool) {
 		if offered {
 			return
 		}
 
-		for h := range s.headers() {
-			if !yield(h.ID) {
+		ids := s.sortedIDs()
+		v := s.q.v
+		rows := state.NewWalk(v.Now)
+		rows.Follow(key.Object, NewestIn)
+		rows.Follow(key.ObjectVersion, nil)
+		rows.Follow(key.ContentKey, nil)
+		defer rows.Close()
+
+		scanning := *v
+		scanning.Now = rows
+		if !v.Past() {
+			scanning.View = rows
+		}
+
+		s.q.v = &scanning
+		defer func() { s.q.v = v }()
+
+		for i, id := range ids {
+			if i%rowsPerYield == 0 {
+				op.TurnOf(v).Yield()
+			}
+
+			if !yield(objectID(id)) {
 				return
 			}
 		}
 	}
 }
 
-// headers returns the stored headers of all objects of the type, in the order of the indexes of owners.
-func (s *allSelection) headers() iter.Seq[*Header] {
+// sortedIDs returns the objects of the type from the indexes of owners, without reading their rows.
+func (s *allSelection) sortedIDs() (ids []search.ID) {
 	v := s.q.v
 	org := v.OrgID()
 	if org == op.Personal {
 		org = ""
 	}
 
-	return func(yield func(*Header) bool) {
-		steps := 0
-		for _, typ := range s.types {
-			for _, h := range OfType(v.Now, typ, org, nil) {
-				steps++
-				if steps%rowsPerYield == 0 {
-					op.TurnOf(v).Yield()
-				}
+	collect := func(rows *state.Rows[Header]) *Header {
+		ids = append(ids, rows.Tail())
+		return nil
+	}
 
-				if h != nil && !yield(h) {
-					return
-				}
+	steps := 0
+	s.q.collected = append(s.q.collected, func() int { return cap(ids) * len(search.ID{}) })
+	for _, typ := range s.types {
+		for range ofType(v.Now, typ, org, nil, collect) {
+			steps++
+			if steps%rowsPerYield == 0 {
+				s.q.yielder(0)()
 			}
 		}
 	}
+
+	slices.SortFunc(ids, func(a, b search.ID) int { return bytes.Compare(a[:], b[:]) })
+
+	return ids
 }
 
 // rowsPerYield is the number of rows after which a walk lets other calls compute.
@@ -162,7 +191,6 @@ func countAll(v *op.View, in ListInput) (Counted, error) {
 		return Counted{}, err
 	}
 
-	out := Counted{Complete: true}
 	if in.Filter != "" || in.Search != "" {
 		found, err := q.run(search.Options{Count: true})
 		if err == nil && found.Incomplete {
@@ -172,10 +200,12 @@ func countAll(v *op.View, in ListInput) (Counted, error) {
 		return Counted{Count: found.Count, Complete: true}.withDenied(q), err
 	}
 
+	out := Counted{Complete: true}
 	s := q.selectAll()
 	q.selection = s
-	for stored := range s.headers() {
-		if h, ok := q.headerIfRead(stored); ok && in.matches(h) {
+	for id := range s.Others(false) {
+		serial, _ := id.Bytes()
+		if h, ok := q.header(serial); ok && in.matches(h) {
 			out.Count++
 		}
 	}

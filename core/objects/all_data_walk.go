@@ -178,7 +178,7 @@ func (q *query) walkAll(after urn.ID, visit func(h *Header) (more bool)) (Walked
 // candidates returns the objects after an ID, which may be empty, in the direction of the query. The header is nil
 // unless the object has one of the types.
 func (q *query) candidates(types []string, after urn.ID) iter.Seq2[urn.ID, *Header] {
-	ofType := func(h *Header) *Header {
+	withType := func(h *Header) *Header {
 		if !slices.Contains(types, h.Type) {
 			return nil
 		}
@@ -189,7 +189,7 @@ func (q *query) candidates(types []string, after urn.ID) iter.Seq2[urn.ID, *Head
 	return func(yield func(urn.ID, *Header) bool) {
 		if ids, named := q.namedObjects(); named {
 			for _, id := range q.following(ids, after) {
-				if h, _ := Find(q.v.Now, id); !yield(id, ofType(h)) {
+				if h, _ := Find(q.v.Now, id); !yield(id, withType(h)) {
 					return
 				}
 			}
@@ -209,7 +209,7 @@ func (q *query) candidates(types []string, after urn.ID) iter.Seq2[urn.ID, *Head
 		for rows.Next() {
 			var h *Header
 			if slices.ContainsFunc(types, mayHave) {
-				h = ofType(rows.Row())
+				h = withType(rows.Row())
 			}
 
 			if !yield(objectID(rows.Tail()), h) {

@@ -16,6 +16,11 @@ import (
 // The indexes begin with the owner, so the walk seeks from one owner to the next. It yields a nil header for each seek, which
 // lets the caller limit its work.
 func OfType(v state.View, typ string, org urn.ID, after key.Key) iter.Seq2[key.Key, *Header] {
+	return ofType(v, typ, org, after, (*state.Rows[Header]).Row)
+}
+
+// ofType is OfType with a function that returns the header of the current row of an index.
+func ofType(v state.View, typ string, org urn.ID, after key.Key, load loadFunc) iter.Seq2[key.Key, *Header] {
 	return func(yield func(key.Key, *Header) bool) {
 		for _, index := range []*state.Index[Header]{byOwner, byOrg} {
 			r := state.Range{Prefix: state.Key(index.Space)}
@@ -23,7 +28,7 @@ func OfType(v state.View, typ string, org urn.ID, after key.Key) iter.Seq2[key.K
 				r.After = after
 			}
 			for more := org == "" || index == byOrg; more; {
-				if r.After, more = walkType(index.Open(v, r), typ, org, yield); !more && r.After != nil {
+				if r.After, more = walkType(index.Open(v, r), typ, org, load, yield); !more && r.After != nil {
 					return
 				}
 			}
@@ -31,9 +36,13 @@ func OfType(v state.View, typ string, org urn.ID, after key.Key) iter.Seq2[key.K
 	}
 }
 
+type loadFunc func(rows *state.Rows[Header]) *Header
+
 // walkType yields rows as long as they have the type, and returns the position of the next seek. more is false if yield
 // ended the walk, or with a nil position at the end of the index.
-func walkType(rows *state.Rows[Header], typ string, org urn.ID, yield func(key.Key, *Header) bool) (position key.Key, more bool) {
+func walkType(
+	rows *state.Rows[Header], typ string, org urn.ID, load loadFunc, yield func(key.Key, *Header) bool,
+) (position key.Key, more bool) {
 	defer rows.Close()
 	for rows.Next() {
 		k := rows.Key()
@@ -45,7 +54,7 @@ func walkType(rows *state.Rows[Header], typ string, org urn.ID, yield func(key.K
 			}
 			return wanted, yield(wanted, nil)
 		}
-		if !yield(k, rows.Row()) {
+		if !yield(k, load(rows)) {
 			return k, false
 		}
 	}
