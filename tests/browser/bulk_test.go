@@ -27,6 +27,7 @@ func TestSelectedRows(t *testing.T) {
 	for name, run := range map[string]func(*testing.T, *page, crew){
 		"close 20": testCloseTwenty, "fields": testBulkFields, "1000 as editor": testThousandRows, "share and delete": testShareAndDelete, "branch": testBulkInBranch,
 		"row of a branch": testRowOfBranch, "redaction": testBulkKeepsHiddenFields, "cascade": testBulkCascadeWarning, "viewer": testBulkAsViewer,
+		"all data": testBulkWithAllData,
 	} {
 		t.Run(name, func(t *testing.T) { run(t, newPage(t, s), newCrew(t, s)) })
 	}
@@ -128,6 +129,29 @@ func testBulkAsViewer(t *testing.T, p *page, c crew) {
 	p.visit("/objects?type=ticket")
 	selectAll("301")
 	p.waitText(".bulk button", "Change")
+}
+
+func testBulkWithAllData(t *testing.T, p *page, c crew) {
+	t.Helper()
+	c.owner.ticket(t, object{"title": "Private", "status": "open"})
+	for _, permission := range []string{"data.read", "data.write"} {
+		c.root.must(t, "POST", "/v1/principals/"+c.bob.id+"/permissions", object{"permission": permission})
+	}
+
+	p.signInWithKey(c.bob, "/objects?owner=all&org="+c.org)
+	p.waitText("main", "Choose or enter a type")
+	p.visit("/objects?type=ticket&owner=all&org=" + c.org)
+	p.click("Select all shown")
+	p.setStatus("ed", "Change 1 object")
+	p.waitText(".bands", "1 object changed")
+	c.owner.wantTickets(t, "data.status = 'open'", 0)
+
+	p.clickOn(".bands button", "Undo")
+	p.waitText(".bands", "Undone")
+	c.owner.wantTickets(t, "data.status = 'open'", 1)
+
+	p.clickOn("tbody a", "Private")
+	p.waitText("main", "with the permission data.read")
 }
 
 func testShareAndDelete(t *testing.T, p *page, c crew) {

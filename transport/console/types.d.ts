@@ -12,7 +12,9 @@ declare global {
   type Input = Record<string, unknown>;
   /** A record or a schema whose type is known only from the OpenAPI document. */
   type Row = Record<string, any>;
-  type Page<T> = { items: T[]; has_more: boolean; next_cursor: string | null; warning?: string; total?: number | null; offers_omitted?: boolean };
+  type Page<T> = {
+    items: T[]; has_more: boolean; next_cursor: string | null; warning?: string; total?: number | null; offers_omitted?: boolean; denied?: number;
+  };
   type Child = Node | string | number | false | null | undefined | Child[];
 
   type View = import("./files/screen.js").Screen;

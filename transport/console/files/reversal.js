@@ -80,7 +80,7 @@ function totalsOf(plans) {
 
 /**
  * Plans to restore content and access rights. The owners of an organization may restore only the content of their members' objects,
- * so content_only is used if it avoids a refusal and omits nothing.
+ * so content_only is used if it avoids a refusal and omits nothing. So is all_data, for the changes that were made with it.
  * @param {Input} selection
  * @param {number} maxSteps
  * @param {AbortSignal | undefined} signal
@@ -91,6 +91,10 @@ async function planOf(selection, maxSteps, signal, progress) {
   const first = totalsOf([whole]);
   const refused = first.keptFor("rollback-denied").length;
   if (refused === 0 && (whole.steps.length > 0 || !selection.actor_id)) return whole;
+  if (first.keptFor("rollback-denied").some((reason) => reason.detail.includes("all_data"))) { // only with data.write
+    const ofAllOwners = await dryRun({ ...selection, content_only: false, all_data: true }, maxSteps, signal, progress);
+    if (ofAllOwners.steps.length > 0 && totalsOf([ofAllOwners]).keptFor("rollback-denied").length < refused) return ofAllOwners;
+  }
   const content = await dryRun({ ...selection, content_only: true }, maxSteps, signal, progress);
   const second = totalsOf([content]);
   if (whole.steps.length === 0) return content;

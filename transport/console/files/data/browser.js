@@ -89,8 +89,9 @@ export class Browser {
     const type = filters.text("Type", "type", "Any type");
     type.querySelector("input")?.setAttribute("list", this.types.options.id);
     this.#filterField.classList.add("wide");
+    const offersAll = holds("data.read") && !this.view.scope_id && !this.view.environment_id;
     return filterBar(filters.text("Search", "search", "Any words"), this.#filterField, type, this.types.options,
-      filters.choice("Owner", "owner", { "": "Any owner", me: "Only mine" }),
+      filters.choice("Owner", "owner", { "": "Any owner", me: "Only mine", ...(offersAll && { all: "All data" }) }),
       filters.choice("Deleted objects", "include", { "": "Hide", tombstoned: "Show mine" }),
       (param("created_after") || param("created_before"))
         && [filters.day("Created from", "created_after", "start"), filters.day("Created until", "created_before", "end")]);
@@ -174,7 +175,17 @@ export class Browser {
     list.redraw();
   }
 
+  /** Whether the view has no rows, since all_data covers only one type. */
+  get #lacksType() {
+    return this.view.all_data && !this.view.type;
+  }
+
   #countRows() {
+    if (this.#lacksType) {
+      const clear = () => fill(this.total);
+      this.totalLoader.run(async () => {}, clear, clear); // it also ends a count that still runs
+      return;
+    }
     const load = async (/** @type {AbortSignal} */ signal) => {
       if (Object.keys(unfiltered).some(param)) return this.counter({}, signal);
       await this.types.loaded;
@@ -228,6 +239,7 @@ export class Browser {
    * @returns {Promise<Page<StoredObject>>}
    */
   async #load(cursor, signal) {
+    if (this.#lacksType) return { items: [], has_more: false, next_cursor: null };
     try {
       const page = await this.rows.load(cursor, signal);
       const hidden = [...new Set(page.items.flatMap((o) => o.redacted ?? []))];
@@ -245,6 +257,7 @@ export class Browser {
   }
 
   #whyEmpty() {
+    if (this.#lacksType) return "Choose or enter a type to see the objects of all its owners.";
     if (this.#filterInput.getAttribute("aria-invalid") === "true") return "Correct the filter to see objects.";
     if (["owner", ...Object.keys(unfiltered)].some(param)) return "No object matches these filters. Change or clear them.";
     const place = this.view.scope_id || this.view.environment_id ? " here" : "";

@@ -148,7 +148,8 @@ export const openChange = (selection) => openAction(selection, "Change", "change
   const perRequest = view.branch || objects.every((o) => o.owner_id === me.id) ? objects.length : undoneAtOnce;
   const jobs = () => {
     const wanted = changes.read();
-    const inputOf = (/** @type {StoredObject} */ o) => ({ id: o.id, version: o.version, patch: patchOf(o.data, wanted) });
+    const inputOf = (/** @type {StoredObject} */ o) =>
+      ({ id: o.id, version: o.version, patch: patchOf(o.data, wanted), all_data: view.all_data || undefined });
     return [objects.slice(0, perRequest), objects.slice(perRequest)].flatMap((part) => jobsFor(part, "object.patch", inputOf));
   };
   const hidden = !view.branch && objects.some((o) => o.redacted)

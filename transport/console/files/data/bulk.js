@@ -1,5 +1,6 @@
 // The buttons that change, share or delete the selected rows. Their dialogs load on demand.
 import { maxIDs, rightsOn } from "../available.js";
+import { holds } from "../session.js";
 import { button, h } from "../ui/dom.js";
 import { callOptions } from "./view.js";
 
@@ -24,6 +25,7 @@ const commands = [["object.patch", "Change", "openChange"], ["scope.project", "S
  * @param {AbortSignal} signal
  */
 async function allowedOn(objects, view, signal) {
+  if (view.all_data) return commands.filter(([name]) => name === "object.patch" && holds("data.write"));
   const candidates = commands.filter(([name]) => !(view.branch && name === "scope.project"));
   let missing = candidates.map(([name]) => name);
   for (let start = 0; start < objects.length && missing.length > 0; start += maxIDs) {

@@ -49,7 +49,8 @@ export function textOf(value) {
  * @param {StoredObject} o
  * @param {import("./view.js").DataView} view
  */
-export const addressOf = (o, { branch, environment_id: id }) => href("objects", o.id, { environment_id: branch && o.environment_id !== id ? id : "" });
+export const addressOf = (o, { branch, environment_id: id, all_data: all }) =>
+  href("objects", o.id, { environment_id: branch && o.environment_id !== id ? id : "", owner: all ? "all" : "" });
 
 /**
  * Reports whether a redaction rule hides the value at a path, or a part of it.

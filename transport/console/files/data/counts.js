@@ -52,7 +52,8 @@ export const unfiltered = { filter: "", search: "", created_after: "", created_b
  * Returns the reasons why a result does not cover all objects.
  * @param {Counted} counted
  */
-export const gapsOf = ({ complete, offers_omitted: omitted }) => [
+export const gapsOf = ({ complete, offers_omitted: omitted, denied }) => [
   complete ? "" : "The count has stopped at a limit, so there may be more.",
   omitted ? "Some objects that are only offered to you are not counted. Accept their offers to include them." : "",
+  denied ? "Some objects are not counted, because a rule denies you to read them." : "",
 ].filter(Boolean);

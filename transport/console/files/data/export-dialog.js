@@ -23,7 +23,7 @@ const tooLarge = (excess) => new Error(`the view has more than ${excess}, so not
  * @param {HTMLProgressElement} progress
  */
 async function readParts(input, options, progress) {
-  const file = { parts: /** @type {Blob[]} */ ([]), bytes: 0, objects: 0, redacted: 0, offersOmitted: false };
+  const file = { parts: /** @type {Blob[]} */ ([]), bytes: 0, objects: 0, redacted: 0, offersOmitted: false, denied: 0 };
   const load = pages("object.render", { ...input, limit: 200 }, options);
   let page = await pages("object.render", { ...input, limit: 200, count: "exact" }, options)("");
   const total = page.total ?? 0;
@@ -37,6 +37,7 @@ async function readParts(input, options, progress) {
       file.objects += objects;
       file.redacted += redacted;
     }
+    file.denied += page.denied ?? 0;
     file.offersOmitted ||= !!page.offers_omitted;
     if (Math.max(total, file.objects) > maxObjects) throw tooLarge(count(maxObjects, "object"));
     if (file.bytes > maxMebibytes * 2 ** 20) throw tooLarge(`${maxMebibytes} MiB`);
@@ -77,7 +78,8 @@ export function exportForm(view, withNames, dialog, signal) {
       file.redacted > 0 && h("p", { class: "warning" },
         `${count(file.redacted, "row has", "rows have")} values that are hidden from you or erased. The file has masks or gaps in their place.`),
       file.missing > 0 && h("p", { class: "warning" }, `The file lacks ${count(file.missing, "object")} that you can no longer read.`),
-      file.warning && h("p", { class: "warning" }, sentence(file.warning)),
+      file.denied > 0 && h("p", { class: "warning" }, `The file lacks ${count(file.denied, "object")} that a rule denies you to read.`),
+      file.warning && !file.denied && h("p", { class: "warning" }, sentence(file.warning)),
       file.offersOmitted && h("p", { class: "warning" }, "Some objects that are only offered to you are missing. Accept the offers to export them."),
       h("div", { class: "row" }, done));
     done.focus();

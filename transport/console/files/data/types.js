@@ -52,8 +52,8 @@ export class Types {
   reload(items) {
     if (!this.#counted) this.#counts = new Map(items.map((o) => [o.type, undefined]));
     this.draw();
-    const load = (/** @type {AbortSignal} */ signal) =>
-      Promise.all([this.counter({ ...unfiltered, type: "", group_by: "type", groups: maxTypes }, signal), this.#declared(signal)]);
+    const byType = { ...unfiltered, type: "", all_data: undefined, group_by: "type", groups: maxTypes };
+    const load = (/** @type {AbortSignal} */ signal) => Promise.all([this.counter(byType, signal), this.#declared(signal)]);
     this.loaded = this.loader.run(load, ([counted, declared]) => {
       this.#counted = counted;
       this.#failure = "";
@@ -95,7 +95,7 @@ export class Types {
    */
   countOf(type) {
     const counted = this.#counted;
-    if (!counted) return undefined;
+    if (!counted || this.view.all_data) return undefined; // the numbers cover only the caller's objects
     const found = type ? this.#counts.get(type) : counted.count;
     return found === undefined && counted.more_groups ? undefined : { ...counted, count: found ?? 0 };
   }

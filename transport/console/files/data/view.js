@@ -7,6 +7,7 @@ import { param } from "../url.js";
  * @property {string} scope_id empty unless the view shows a scope
  * @property {string} environment_id the environment or branch; empty for live data
  * @property {boolean} branch whether it is a branch, which calls name in a header. A plain environment is a member of query
+ * @property {boolean} all_data whether it shows the objects of all owners, which needs a type
  * @property {string} org for the header Weir-Org: an ID, "none" for personal objects, or empty
  * @property {Input} query the input of object.list, without paging and expansion
  * @property {string[]} columns the shown paths, in their order. A path into the target of a reference has the form data.customer->data.name
@@ -43,6 +44,9 @@ export const viewOfURL = (columns, reload) => ({
   get type() {
     return param("type");
   },
+  get all_data() {
+    return param("owner") === "all";
+  },
   get columns() {
     return columns();
   },
@@ -54,6 +58,7 @@ export const viewOfURL = (columns, reload) => ({
       search: param("search"),
       filter: param("filter"),
       owned_only: param("owner") === "me",
+      all_data: this.all_data,
       include: param("include"),
       created_after: param("created_after"),
       created_before: param("created_before"),

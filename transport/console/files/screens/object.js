@@ -21,6 +21,7 @@ import { tabs } from "../ui/tabs.js";
 import { ago, hiddenPaths, idText, nowMark, number, status } from "../ui/text.js";
 import { here, href, param, update } from "../url.js";
 import { objectInBranch } from "./object-in-branch.js";
+import { objectOfAnyOwner } from "./object-of-any-owner.js";
 
 /**
  * Returns the object. Auditors without a level on it read it from its history.
@@ -59,6 +60,7 @@ export default async function object(screen) {
   const [{ level }, rights] = await Promise.all([
     call("access.check", { action: "read", object_id: id }, { signal: screen.signal }), rightsOn(id, screen.signal),
   ]);
+  if (level === "none" && param("owner") === "all") return objectOfAnyOwner(screen);
   const audited = level === "none" && holds("audit.read");
   // The owners of an organization and cluster administrators manage objects that they cannot read.
   const unreadable = level === "none" && !audited && isChecked(rights) && rights.size > 0 && !rights.has("object.get");
