@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"strconv"
 	"strings"
 	"time"
 
@@ -19,6 +20,7 @@ import (
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 )
 
@@ -206,6 +208,8 @@ type page struct {
 	HasMore       bool                       `json:"has_more"`
 	OffersOmitted bool                       `json:"offers_omitted,omitempty"`
 	Warning       string                     `json:"warning,omitempty"`
+	// denied is set by allPages. A rollback has a list under this name.
+	denied uint64
 }
 
 // offersOmitted is the hint for a list or a count that has omitted offers.
@@ -313,6 +317,10 @@ func (v *verb) pages(ctx context.Context, c *cobra.Command, runner op.Runner, ca
 	if whole.Included != nil {
 		out["included"] = whole.Included
 	}
+	if whole.denied > 0 {
+		out["denied"] = whole.denied
+		whole.Warning = objects.DeniedWarning(whole.denied)
+	}
 	if whole.Warning != "" {
 		out["warning"] = whole.Warning
 		printWarning(c, whole.Warning)
@@ -337,6 +345,7 @@ func allPages(ctx context.Context, runner op.Runner, call *op.Call) (*page, erro
 		if err := json.Unmarshal(reply.Output, &p); err != nil {
 			return nil, fmt.Errorf("the response is not a page: %w", err)
 		}
+
 		whole.Items, whole.OffersOmitted = append(whole.Items, p.Items...), whole.OffersOmitted || p.OffersOmitted
 		if whole.Included == nil {
 			whole.Included = p.Included
@@ -344,6 +353,9 @@ func allPages(ctx context.Context, runner op.Runner, call *op.Call) (*page, erro
 			maps.Copy(whole.Included, p.Included)
 		}
 		whole.Warning = p.Warning
+		denied, _ := strconv.ParseUint(string(canon.Peek(reply.Output, "denied")), 10, 64) // 0 if it is absent
+		whole.denied += denied
+
 		if !p.HasMore {
 			return whole, nil
 		}
