@@ -30,8 +30,10 @@ import (
 
 // People configures the accounts of users: registration, passwords, passkeys and e-mail.
 type People struct {
-	Registration auth.Registration
-	Policy       password.Policy
+	// RootDataAccess gives the first administrator of a new cluster the permissions data.read and data.write.
+	RootDataAccess bool
+	Registration   auth.Registration
+	Policy         password.Policy
 	// RefreshGrace is the time in which a repeated refresh of a user's session returns the same tokens.
 	RefreshGrace time.Duration
 	// Authenticators verifies passkeys and security keys.

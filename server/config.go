@@ -44,8 +44,6 @@ type Config struct {
 	// RootKey and HostKey are the tokens of the first administrator and of the first
 	// host; generated if empty.
 	RootKey, HostKey string
-	// RootDataAccess gives the first administrator of a new cluster the permissions data.read and data.write.
-	RootDataAccess bool
 	// AcceptFrom delays the connections of clients until it is closed; nil for no delay.
 	AcceptFrom <-chan struct{}
 	// SearchMemory limits the cache of queries, in bytes; 0 means 256 MiB.

@@ -81,7 +81,7 @@ func (l *leaderTasks) founder(store runner.Store) *worker.Founder {
 		Root: worker.FirstKey{Given: c.RootKey, File: filepath.Join(c.Data, datadir.RootKeyFile)},
 		Host: worker.FirstKey{Given: c.HostKey, File: filepath.Join(c.Data, datadir.HostKeyFile)},
 
-		DataAccess: c.RootDataAccess,
+		DataAccess: c.People.RootDataAccess,
 	}
 }
 

@@ -59,14 +59,17 @@ func decide(v state.View, r op.Request) op.Decision {
 	if !inOrg(v, r.Target, r.OrgID) {
 		return op.Decision{}
 	}
+
 	if r.AllData {
 		r.PublicIn = ""
 	}
+
 	r.Need = neededLevel(v, &r)
 	j := newEvaluator(v, p, r.Agent, r.Time, r.Environment)
 	if r.Target.Entity == entityBranch {
 		return j.decideBranch(&r)
 	}
+
 	d := j.withPublic(&r, j.decide(&r, j.reasons(r)))
 	d = j.withPublicShare(&r, d)
 	switch {

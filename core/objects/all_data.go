@@ -162,7 +162,8 @@ const rowsPerYield = 32
 // Reads decides for one object. The answer of the query can depend on each object that it accepts, so it records a
 // read for the organization.
 func (s *allSelection) Reads(h *Header) bool {
-	v, in := s.q.v, s.q.in
+	v := s.q.v
+	in := s.q.in
 	if !slices.Contains(s.types, h.Type) || (in.OwnedOnly && h.OwnerID != v.Caller.ID) {
 		return false
 	}

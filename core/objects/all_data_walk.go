@@ -128,7 +128,7 @@ func (q *query) walkAll(after urn.ID, visit func(h *Header) (more bool)) (Walked
 		},
 	})
 
-	rows, candidates := 0, 0
+	var rows, candidates int
 	for id, stored := range q.candidates(s.types, after) {
 		if q.in.Offset == 0 && (rows == maxWalkedRows || candidates == maxWalkedObjects) { // a cursor has no offset
 			return end(after)

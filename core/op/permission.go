@@ -61,7 +61,11 @@ var permissions = []PermissionInfo{
 	{ReadAudit, "Read, export and verify the whole audit trail.", "audit", 1, "", "Read the whole audit trail, export and verify it."},
 	{ReadBilling, "View all plans, and the usage, subscriptions and invoices of all organizations.", "tenancy", 11, "", ""},
 	{WriteBilling, "Set plans and subscriptions, and record usage.", "tenancy", 11, "", ""},
-	{Administer, "Administer the cluster: includes all permissions except audit.read, data.read, data.write, job.work, org.host and tuples.write, and can grant any.", "cluster", 1, "", "Run the cluster: whatever another permission opens but audit.read, org.host and tuples.write, and give any."},
+	{
+		Administer, "Administer the cluster: includes all permissions except audit.read, data.read, data.write, " +
+			"job.work, org.host and tuples.write, and can grant any.", "cluster", 1, "",
+		"Run the cluster: whatever another permission opens but audit.read, org.host and tuples.write, and give any.",
+	},
 	{ReadData, "Read the objects of all users, in calls with all_data.", "objects", 13, "", ""},
 	{WriteData, "Change the objects of all users, and undo that, in calls with all_data.", "objects", 13, "", ""},
 	{WorkJobs, "Reserve and finish jobs of every principal.", "scheduling", 9, "", ""},

@@ -309,6 +309,7 @@ func fieldsOf(t reflect.Type, index []int) []*Field {
 			fields = append(fields, fieldsOf(f.Type, at)...)
 			continue
 		}
+
 		name, rest, _ := strings.Cut(f.Tag.Get("json"), ",")
 		if name == "-" {
 			continue
@@ -316,10 +317,12 @@ func fieldsOf(t reflect.Type, index []int) []*Field {
 		if name == "" {
 			panic(fmt.Sprintf("op: %s.%s has no json name", t, f.Name))
 		}
+
 		shape := memberShape(&f, index != nil)
 		if shape == nil || isNeverDenied(t, &f) {
 			continue
 		}
+
 		field := &Field{Name: name, Doc: f.Tag.Get("doc"), Shape: shape, Omit: strings.Contains(rest, "omitempty") || strings.Contains(rest, "omitzero"), index: at}
 		field.options(f.Tag.Get("op"))
 		if field.Patch && (field.Path || field.Query || !field.Omit) {

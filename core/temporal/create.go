@@ -148,6 +148,7 @@ func (in *CreateInput) validate() *fault.Fault {
 			named++
 		}
 	}
+
 	member := "entry_id"
 	var detail string
 	switch {
@@ -166,12 +167,14 @@ func (in *CreateInput) validate() *fault.Fault {
 	case !in.selects() && (in.Since != 0 || in.Until != 0 || in.ScopeID != "" || in.Cursor != ""):
 		member, detail = "request_id", "since, until, scope_id and cursor require request_id or actor_id"
 	case in.AllData && in.Target != "":
-		member, detail = "all_data", "all_data requires entry_id, request_id or actor_id"
+		member = "all_data"
+		detail = "all_data requires entry_id, request_id or actor_id"
 	case in.Until != 0 && in.Until < in.Since:
 		member, detail = "until", "until must not be before since"
 	default:
 		return nil
 	}
+
 	return fault.InvalidInput("/"+member, "one-of", detail)
 }
 

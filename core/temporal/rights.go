@@ -45,6 +45,7 @@ func (r *rollback) checkRights(t target, e *chain.Entry) error {
 	if r.permitted[t] {
 		return nil
 	}
+
 	_, ways := t.entity.Rights(r.tx, t.id)
 	d := t.decide(r.view, "rollback", ways)
 	if !d.Allowed && r.contentOnly {
@@ -69,6 +70,7 @@ func (r *rollback) checkRights(t target, e *chain.Entry) error {
 			d, asEditor = editor, true
 		}
 	}
+
 	k, _ := t.outline(r.tx)
 	for _, around := range [...]op.Target{op.Scope(k.ScopeID), op.Object(k.ObjectID)} {
 		if !d.Allowed || around.ID == "" {
@@ -78,6 +80,7 @@ func (r *rollback) checkRights(t target, e *chain.Entry) error {
 			d = decision(err)
 		}
 	}
+
 	if d.Allowed {
 		err := session.StepUpPermitted(r.tx.View(), &d)
 		if err == nil && asEditor {
@@ -91,6 +94,7 @@ func (r *rollback) checkRights(t target, e *chain.Entry) error {
 	if d.Frozen || d.Imported != nil {
 		return &op.AccessDenied{Fault: d.Fault(op.None), Action: "rollback", Target: t.opTarget(), Decision: d}
 	}
+
 	f := fault.New(fault.RollbackDenied, "%s", onlyVisible)
 	if usedAllData(e) && !r.in.AllData && r.tx.Caller.Holds(op.WriteData) {
 		f = fault.New(fault.RollbackDenied, "%s", needsAllData)

@@ -232,11 +232,13 @@ func (x *Index) add(v state.View, m *mark) error {
 			last = seal(entry)
 		}
 	})
+
 	after := mark{First: m.First, Next: m.Next + 1, Last: last}
 	b, err := state.Marshal(&after)
 	if err != nil {
 		return err
 	}
+
 	writes := make([]storage.Write, 0, len(lists)+1)
 	for h, list := range lists {
 		writes = append(writes, storage.Write{Key: posting(h, m.Next), Value: list})

@@ -15,7 +15,7 @@ const (
 
 var (
 	// headerReads are the methods of the table of headers that write nothing.
-	headerReads = []string{"After", "Get", "Has", "Under"}
+	headerReads = []string{"After", "Get", "Has", "Open", "Under"}
 	// unmaskedReads are the methods of a version that return its content without applying redaction rules.
 	unmaskedReads = []string{"OpenUnmasked", "Unmasked", "UnmaskedText", "unmaskedWith"}
 )

@@ -203,7 +203,8 @@ func TestAllDataListsGrowLinearly(t *testing.T) {
 		return rows
 	}
 
-	few, many := rowsFor(4), rowsFor(40)
+	few := rowsFor(4)
+	many := rowsFor(40)
 	for i := range few {
 		if many[i] > 12*few[i] {
 			t.Errorf("list %d of ten times the objects reads %d rows, want at most 12 times %d", i, many[i], few[i])

@@ -73,6 +73,7 @@ func exportCommand(target *remote.Target, progress *terminal.Bar) *cobra.Command
 		Example: "  weir export customers.csv --type customer --fields id,data.email\n  weir export history.jsonl.gz --versions",
 		RunE:    func(c *cobra.Command, args []string) error { return e.run(c, args[0], fields, target) },
 	}
+
 	f := c.Flags()
 	f.StringVar(&e.input.Type, "type", "", "only objects of this type")
 	f.StringVar(&e.input.Filter, "filter", "", "only objects that satisfy this condition, as for weir object list")
@@ -266,6 +267,7 @@ func (e *export) copy(ctx context.Context, w versionWriter, pages <-chan page) e
 				return err
 			}
 		}
+
 		e.progress.Show(0, 0, fmt.Sprintf("%d objects", t.Objects))
 	}
 	return e.copyFiles(ctx, w, last)

@@ -118,7 +118,7 @@ func Dev() *cobra.Command {
 			return dataowner.Explain(s.Data, err)
 		}
 		config.Keyring.Disposable = true
-		config.RootDataAccess = true
+		config.People.RootDataAccess = true
 		warn(config.Log, s)
 		ctx, stop := context.WithCancel(c.Context())
 		defer stop()

@@ -36,6 +36,7 @@ func Command(target *remote.Target) *cobra.Command {
 		"changes are still in effect, so a second weir undo goes further back. Reads, logins, earlier undos and the requests of your agents " +
 		"do not count. If the last request cannot be undone, the command fails and changes nothing.\n\n" +
 		"To repeat the changes, name the request of the undo. weir audit entries -o wide shows the IDs of requests."
+
 	target.Register(c)
 	flags := c.Flags()
 	OfferFlags(c, "request_id", "reason", "dry_run", "partial", "all_data")
@@ -50,6 +51,7 @@ func Command(target *remote.Target) *cobra.Command {
 		}
 		return nil
 	}
+
 	run := c.RunE
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		if flags.Changed("request-id") && flags.Lookup("request-id").Value.String() == "" { // an empty variable must not select another request

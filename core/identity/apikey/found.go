@@ -72,12 +72,14 @@ var Found = op.NewCommand(Ops, op.Spec[FoundInput, FoundOutput]{
 	if err := registry.RegisterPermissions(tx); err != nil {
 		return FoundOutput{}, err
 	}
+
 	out := FoundOutput{ClusterID: s.ClusterID, RootID: Root}
 	if f := addInitial(tx, identity.Principal{
 		ID: Root, Kind: "administrator", DisplayName: "First administrator", Permissions: in.rootPermissions(),
 	}, in.KeyID, in.Digest); f != nil {
 		return FoundOutput{}, f
 	}
+
 	if in.HostKeyID == "" {
 		return out, nil
 	}

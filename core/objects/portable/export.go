@@ -160,6 +160,7 @@ func exportAllPage(v *op.View, in *ExportInput, at position) (op.Page[ExportedVe
 func (in *ExportInput) page(v *op.View, at position, headers []*objects.Header, last urn.ID) op.Page[ExportedVersion] {
 	var items []ExportedVersion
 	defer func() { RecordReads(v, items) }()
+
 	size := 0
 	for _, h := range headers {
 		n := h.Version
@@ -180,6 +181,7 @@ func (in *ExportInput) page(v *op.View, at position, headers []*objects.Header, 
 		}
 		at = position{revision: at.revision, after: h.ID}
 	}
+
 	at.after = last
 	if last == "" {
 		return op.NewPage(items, "")

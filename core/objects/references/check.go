@@ -48,16 +48,18 @@ func (x *comparison) admit(tx *op.Tx, d *contract.Declared, diff *difference) er
 	if isDraft {
 		h, _ = objects.Find(tx, h.OriginalID)
 	}
+
 	for i := 0; x.verifies && i < len(diff.Added); i++ {
 		id := objectID(diff.Added[i])
 		target, ok := d.Target(tx.View(), id, h.OrgID)
-		if !ok || d.Owned && !ownsBoth(tx, h, target) {
+		if !ok || (d.Owned && !ownsBoth(tx, h, target)) {
 			return x.refuse(tx, d, id)
 		}
 		if home := target.HomeID; home.IsBranch() && home != x.change.After.HomeID && !slices.Contains(tx.Promoted, id) {
 			return fault.New(fault.ValidationFailed, "%s", targetInBranch).With("path", d.Path).With("target_id", string(id))
 		}
 	}
+
 	if d.OnDelete != contract.Cascade || len(diff.Added) == 0 || x.before == nil || isDraft { // the merge of a draft makes this check
 		return nil
 	}

@@ -57,14 +57,17 @@ const (
 var Check = op.NewQuery(Ops, op.Spec[CheckInput, CheckPage]{
 	Name:    "check",
 	Summary: "Find the objects of a type that do not satisfy its contracts, or a schema.",
-	Doc: "It checks the objects that object.list returns to you, or with all_data those of all owners, and counts as a read of each. " +
-		"Without a schema, it also lists references whose target you cannot read, or that is deleted. A page covers at most 1,000 objects, " +
+	Doc: "It checks the objects that object.list returns to you, or with all_data those of all owners, and counts " +
+		"as a read of each. Without a schema, it also lists references whose target you cannot read, or that is " +
+		"deleted. A page covers at most 1,000 objects, " +
 		"or about a second of work. The command line continues to the last page, and exits with 1 if an object fails.",
 	Route:   "POST /v1/contracts/{type}/check",
 	Access:  Readable("read"),
 	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied, fault.ValidationFailed, fault.EvaluationLimit, fault.InvalidCursor},
 	Example: CheckInput{Trial: Trial{Type: example.Type}},
-	Result:  CheckPage{Checked: 12, Items: []FailingObject{{sample.Object, 1, exampleErrors}}, Revision: 42, Covers: CoversReadable},
+	Result: CheckPage{
+		Checked: 12, Items: []FailingObject{{sample.Object, 1, exampleErrors}}, Revision: 42, Covers: CoversReadable,
+	},
 	Cost:    listsPerPage,
 	Schema:  3,
 	Options: []op.Option{op.ManyNames},
