@@ -47,8 +47,10 @@ var Set = op.NewCommand(Ops, op.Spec[SetInput, Contract]{
 	Since:   feature.Contracts,
 	Schema:  5,
 	Summary: "Set the JSON Schema that the data of a type must satisfy.",
-	Doc: "The call replaces all settings but omitted references, and reactivates an archived contract. Existing objects stay as they are; their next change must " +
-		"satisfy the schema. The contract of an organization applies to its objects in addition to the contract of the cluster.",
+	Doc: "The call replaces all settings, but keeps references, renamed, defaults, label and model_key if they are " +
+		"omitted. It reactivates an archived contract. Existing objects stay as they are; their next change must " +
+		"satisfy the schema. The contract of an organization applies to its objects in addition to the contract of " +
+		"the cluster.",
 	Route:      "PUT /v1/contracts/{type}",
 	Access:     Managed("update"),
 	Faults:     []fault.Code{fault.ValidationFailed, fault.VersionConflict, fault.LimitExceeded},
