@@ -106,7 +106,7 @@ func begins(path, prefix Path) bool {
 
 func isBelow(path, parent Path) bool { return len(path) > len(parent) && begins(path, parent) }
 
-// Has reports whether a path is one of those of the field.
+// Has reports whether a path belongs to the field.
 func (f Field) Has(path Path) bool {
 	return slices.ContainsFunc(f, func(other Path) bool { return slices.Equal(other, path) })
 }

@@ -166,7 +166,7 @@ func (c *Contract) nextRenamed(in SetInput) (map[string]string, rename.Fields, *
 }
 
 // LostEntries returns the stored entries whose two paths are not one field among some others; nil if there are none.
-// Such a change widens access. An entry that the others imply, as those of a chain do, is not lost.
+// Such a change widens access. An entry that the others imply, for example by a chain, is not lost.
 func LostEntries(stored map[string]string, others rename.Fields) (lost map[string]string) {
 	for _, from := range slices.Sorted(maps.Keys(stored)) {
 		if others.Of(namesOf(from)).Has(namesOf(stored[from])) {

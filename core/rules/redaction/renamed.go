@@ -10,7 +10,7 @@ import (
 	"github.com/weir-store/weir/core/slicesx"
 )
 
-// A rule covers each path that its field has had, and those of the field's parts. Each way of access gets these paths
+// A rule covers each path that its field has had, and the paths of its parts. Each way of access gets these paths
 // before the ways are combined, or two ways that hide a field under different names would hide nothing.
 
 // pathsPerCost is the number of renamed paths whose comparison with a path costs as much as combining that.
@@ -56,7 +56,7 @@ func (f Field) appendAt(fields []Field, written string, paths []datapath.Path) [
 }
 
 // forParts returns the field for a value that has moved out of it. A mask shows no characters of an object, so it must
-// not show those of a text that was inside of one.
+// not reveal a text that was inside of one either.
 func (f Field) forParts() Field {
 	f.Strategy = max(f.Strategy, replace)
 
