@@ -44,8 +44,6 @@ type Config struct {
 	// RootKey and HostKey are the tokens of the first administrator and of the first
 	// host; generated if empty.
 	RootKey, HostKey string
-	// AcceptFrom delays the connections of clients until it is closed; nil for no delay.
-	AcceptFrom <-chan struct{}
 	// SearchMemory limits the cache of queries, in bytes; 0 means 256 MiB.
 	SearchMemory int64
 	Report
@@ -84,6 +82,8 @@ type Report struct {
 
 // Web configures HTTP; see transport.Config.
 type Web struct {
+	// AcceptFrom delays the connections of clients until it is closed; nil for no delay.
+	AcceptFrom <-chan struct{}
 	// TLSCert and TLSKey are files. The node serves plain HTTP without them.
 	TLSCert, TLSKey string
 	Origins         middleware.Origins

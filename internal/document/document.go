@@ -297,7 +297,7 @@ func (r *yamlReader) members(n *yaml.Node, at string) error {
 		case name.Kind != yaml.ScalarNode:
 			return &LineError{name.Line, "a name must be a text"}
 		case repeated:
-			return &LineError{name.Line, fmt.Sprintf("repeats the name in line %d; write each name once", first)}
+			return &LineError{name.Line, fmt.Sprintf("duplicate name, first in line %d; write each name once", first)}
 		}
 
 		r.lines[member] = name.Line

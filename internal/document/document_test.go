@@ -25,7 +25,7 @@ func TestErrorsHaveTheirLine(t *testing.T) {
 		{"a:\n  b: 1\n  c: 2\n  d: 3\n e: 4\nf: 5\n", 5, "invalid YAML"},
 		{"a: [1,\n  2]\nb: c: d\n", 3, "invalid YAML"},
 		{"a: 1\nb: *c\n", 2, "unknown anchor"},
-		{"a:\n  b: 1\nc: 2\na:\n  d: 1\n", 4, "repeats the name in line 1"},
+		{"a:\n  b: 1\nc: 2\na:\n  d: 1\n", 4, "duplicate name, first in line 1"},
 		{"a: 1\r\nb:\r\n  c: 010\r\n", 3, "not a decimal number"},
 	} {
 		_, err := document.Parse("a.yaml", []byte(c.text))

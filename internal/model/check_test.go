@@ -23,7 +23,7 @@ func TestMistakesHaveTheirLineAndFix(t *testing.T) {
 		{"app: crm", "app: 12", 1, "in quotes"},
 		{"scopes:", "scope:", 2, "write scopes"},
 		{"  staff: {}", "\tstaff: {}", 3, "indent with spaces"},
-		{"  staff: {}", "  staff: {}\n  staff: {}", 4, "repeats the name in line 3"},
+		{"  staff: {}", "  staff: {}\n  staff: {}", 4, "duplicate name, first in line 3"},
 		{"  staff: {}", "  staff: {}\n  \"staff \": {}", 4, "only in spaces"},
 		{"  staff: {}", "  staff: {members: [ann]}", 3, "weir scope add-member"},
 		{"public: anyone", "public: everyone", 4, "must be one of users, anyone"},

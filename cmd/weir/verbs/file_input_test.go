@@ -12,6 +12,7 @@ const orgID = "org_01890a5d0c1e7000a000000000000006"
 // TestFile reads the input of a command from a file, as editors on several systems save it.
 func TestFile(t *testing.T) {
 	const note = `{"type":"note","data":{"n":1.10}}`
+
 	for _, row := range []struct {
 		name, args, file string
 		want, fail       string
@@ -29,7 +30,7 @@ func TestFile(t *testing.T) {
 		{"null clears a field", "org update " + orgID, `{"slug":null}`, `{"id":"` + orgID + `","slug":null}`, ""},
 		{"an unknown field", "object create", "type: note\ndata: {}\nnam: x\n", "", `standard input:3: unknown field "nam"`},
 		{"another entity than the argument", "object update " + strings.Replace(id, "3", "4", 1), "id: " + id + "\ndata: {}\n", "", "standard input:1: is not the id in the argument"},
-		{"a duplicate name", "object create", "type: a\ndata:\n  x: 1\n  x: 2\n", "", "standard input: line 3: duplicate name"},
+		{"a duplicate name", "object create", "type: a\ndata:\n  x: 1\n  x: 2\n", "", "line 4: duplicate name"},
 		{"a duplicate name in JSON", "object create", "{\"type\":\"a\",\n\"type\":\"b\"}", "", "standard input: line 2: invalid JSON: duplicate name"},
 		{"a number that YAML reads as octal", "object create", "type: a\ndata:\n  zip: 01234\n", "", "line 3: 01234 is not a decimal number"},
 		{"a truncated file", "object create", "{\"type\":\"a\",\n\"data\":", "", "line 2: invalid JSON"},

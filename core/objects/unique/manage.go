@@ -30,7 +30,7 @@ type TypeInput struct {
 	Type string `json:"type" op:"path,compared=object_type,min=1,max=128" doc:"the type of the objects; it does not need to have objects yet"`
 
 	Findings bool `json:"findings,omitempty" op:"query,only=list,schema=2" doc:"add the reasons why a constraint has less effect than it appears to have"`
-	AllTypes bool `json:"all_types,omitempty" op:"query,only=list,schema=2" doc:"list the constraints of every type, and ignore type"`
+	AllTypes bool `json:"all_types,omitempty" op:"query,only=list,schema=3" doc:"list the constraints of every type, and ignore type"`
 }
 
 // NameInput names a constraint.
@@ -192,7 +192,7 @@ type Listed struct {
 // List returns the constraints of a type.
 var List = op.NewQuery(Ops, op.Spec[TypeInput, Listed]{
 	Name:    "list",
-	Schema:  2,
+	Schema:  3,
 	Summary: "List the unique constraints of an object type.",
 	Doc:     "The list has the constraints of the organization that the call names, and then the constraints of the cluster.",
 	Route:   "GET /v1/object-types/{type}/unique",
