@@ -241,3 +241,18 @@ func TestAllDataIsUndoneInSteps(t *testing.T) {
 		t.Errorf("after the undo, %d cards have their first data, want 600", got)
 	}
 }
+
+func TestAllDataReadsThePast(t *testing.T) {
+	t.Parallel()
+	s := fixture.Open(t, testkit.NewSealed(t))
+	s.Play(`otto@org object.create {"type":"card","data":{"n":1}} card=id then=@
+		otto object.patch {"id":"$card","patch":{"n":2}}
+		zoe object.create {"type":"card","data":{"n":3}}
+		root principal.permit {"id":"$pat","permission":"data.read"}
+		pat_then object.get {"id":"$card","all_data":true} -> data.n=1
+		pat_then object.list {"type":"card","all_data":true} -> items.*.data.n=1
+		pat_then object.count {"type":"card","all_data":true} -> count=1
+		pat_then object.count {"type":"card","all_data":true,"filter":"data.n = 1"} -> count=1
+		root principal.forbid {"id":"$pat","permission":"data.read"} then=@
+		pat_then object.get {"id":"$card","all_data":true} -> permission-denied`)
+}
