@@ -8,7 +8,7 @@ import (
 	"github.com/weir-store/weir/core/tenancy"
 )
 
-// allDataReasons returns the only reason for access to an object in a call with all_data: that of an active owner,
+// allDataReasons returns the only reason for access to an object in a call with all_data: an active ownership,
 // for the actions of such calls. The standing of the real owner and the suspension of its organization do not count.
 func allDataReasons(v state.View, r op.Request, h *objects.Header) []op.Reason {
 	p, ok := identity.Peek(v, r.Principal)

@@ -42,7 +42,7 @@ func AllDataReads(v state.View, reads []op.Record) []op.Record {
 	return out
 }
 
-// readPlace is what the reads in one record have in common.
+// readPlace has the fields that the reads in one record share.
 type readPlace struct {
 	operation, typ string
 	org            urn.ID

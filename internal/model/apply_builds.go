@@ -33,7 +33,7 @@ func nextOf(id identity) identity {
 	return id
 }
 
-// writeConstraints builds the new and the changed unique constraints, and waits for those of an earlier apply.
+// writeConstraints builds the new and the changed unique constraints, and waits for builds that are running.
 func (a applier) writeConstraints() error {
 	create := func(c *Change) error { return a.create(c.identity, c.to) }
 	if err := a.forEach(a.changesOf(uniqueKind, Create), create); err != nil {

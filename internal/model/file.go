@@ -32,7 +32,7 @@ const appNameRule = "use up to 64 letters, digits and the characters _ . -"
 type file struct {
 	app     string
 	records records
-	// places has the place of each record, and of those of its fields that are not directly below it.
+	// places has the place of each record, and of its fields that are not directly below it.
 	places map[identity]map[string]place
 	// types are the names in the section types.
 	types []string

@@ -56,7 +56,7 @@ type FieldChange struct {
 	To   any    `json:"to,omitempty"`
 }
 
-// Plan is what an apply would do.
+// Plan lists the changes that an apply would make.
 type Plan struct {
 	App     string    `json:"app"`
 	Differs bool      `json:"differs"`

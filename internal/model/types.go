@@ -6,7 +6,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 )
 
-// Type is what a model states about the data of a type.
+// Type describes the data of an object type.
 type Type struct {
 	Name string
 	// Schema is JSON with its members in their written order; nil if the type has no contract.

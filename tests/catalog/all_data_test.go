@@ -21,7 +21,7 @@ import (
 	"github.com/weir-store/weir/tests/testkit/story"
 )
 
-// allDataInputs has an input for each operation with all_data. OBJECT and REQUEST stand for what it is about.
+// allDataInputs has an input for each operation with all_data. OBJECT and REQUEST stand for its targets.
 var allDataInputs = map[string]string{
 	"contract.check":  `{"type":"card","schema":{},"all_data":true}`,
 	"object.count":    `{"type":"card","all_data":true}`,

@@ -78,7 +78,7 @@ func mergeFindings(all, more []op.GuardFinding) []op.GuardFinding {
 // coverageOf returns a line about the objects that a check leaves out; empty if there are none.
 func coverageOf(whole *contract.CheckPage) string {
 	if whole.Covers == contract.CoversReadable {
-		return "the check covers only the objects that you can read; --all-data checks those of all owners\n"
+		return "the check covers only the objects that you can read; --all-data covers all owners\n"
 	}
 
 	if whole.Denied > 0 {

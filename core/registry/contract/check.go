@@ -57,7 +57,7 @@ const (
 var Check = op.NewQuery(Ops, op.Spec[CheckInput, CheckPage]{
 	Name:    "check",
 	Summary: "Find the objects of a type that do not satisfy its contracts, or a schema.",
-	Doc: "It checks the objects that object.list returns to you, or with all_data those of all owners, and counts " +
+	Doc: "It checks the objects that object.list returns to you, or with all_data all of the type, and counts " +
 		"as a read of each. Without a schema, it also lists references whose target you cannot read, or that is " +
 		"deleted. A page covers at most 1,000 objects, " +
 		"or about a second of work. The command line continues to the last page, and exits with 1 if an object fails.",
