@@ -22,6 +22,7 @@ var (
 
 	wholeBackup  = refusal{[]string{"org", "branch"}, "a backup contains the whole cluster", "omit it, or use weir export"}
 	wholeRestore = refusal{callerFlags, "a restore creates a whole cluster", "omit it, or use weir import"}
+	wholeModel   = refusal{[]string{"org", "branch"}, "a model belongs to the whole cluster", "omit it"}
 	clusterRight = refusal{orgFlag, "the right applies in the whole cluster", "omit it, or give a role in the organization with weir org add-member"}
 )
 
@@ -36,6 +37,9 @@ var refusals = map[string]refusal{
 	"weir erasure create":      {orgFlag, "the subject is erased in the whole cluster", "omit it, or remove the member with weir membership admin-remove"},
 	"weir impersonation start": {orgFlag, "an impersonation covers all that the user can see", "pass it to the calls under the impersonation"},
 	"weir login":               {callerFlags, "a context does not save it", "pass it to each command, or log in with a restricted API key"},
+	"weir model apply":         wholeModel,
+	"weir model diff":          wholeModel,
+	"weir model pull":          wholeModel,
 	"weir principal permit":    clusterRight,
 	"weir principal give-role": clusterRight,
 }

@@ -39,12 +39,14 @@ var calling = map[string]string{
 	"impersonation start": "--user-id ann --reason ticket-4711", "import": "rows.jsonl --type note", "job work": "--queue q --exec true", "login": "", "mcp": "",
 	"object create": "--type note --data {}", "object edit": "obj_" + someDigits, "object list": "", "event tail": "",
 	"principal give-role": "ann admin", "principal permit": "ann --permission audit.read", "object rewrite": "note --jq .",
+	"model apply": "model.yaml --yes", "model diff": "model.yaml", "model pull": "",
 	"secret import": "app.env", "secret run": "--env-file refs.env -- true", "user export": "", "user import": "users.jsonl", "whoami": "",
 }
 
 // withoutCalls lists the commands that inherit the flags, but make no call with the rights of a principal.
 var withoutCalls = []string{
 	"backup list", "backup verify", "cluster heal", "cluster join", "cluster recover", "compliance fuzz", "connector verify-evidence",
+	"model check", "model schema", "model types",
 	"db compact", "db verify", "db wait",
 	"health check", "health wait", "keyring check", "keyring recover", "keyring rewrap", "listing verify", "logout", "obs up", "plugin new", "plugin test", "webhook listen",
 }
@@ -93,12 +95,14 @@ func TestNoCommandDropsARestriction(t *testing.T) {
 	inEmptyHome(t)
 	for name, text := range map[string]string{
 		"batch.json": `{"operations":[{"op":"scope.create","input":{"name":"a"}}]}`, "rows.jsonl": `{"title":"a"}`, "users.jsonl": `{"email":"ann@example.com"}`,
-		"seed.json": `{"operations":[{"op":"scope.create","input":{"name":"a"}}]}`, "app.env": "PASSWORD=a-long-password\n", "refs.env": "PASSWORD=secret:password\n",
+		"model.yaml": "app: crm\n",
+		"seed.json":  `{"operations":[{"op":"scope.create","input":{"name":"a"}}]}`, "app.env": "PASSWORD=a-long-password\n", "refs.env": "PASSWORD=secret:password\n",
 	} {
 		if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	unseen := len(refusals)
 	leaves(newRoot(), func(c *cobra.Command) {
 		name := strings.TrimPrefix(c.CommandPath(), "weir ")

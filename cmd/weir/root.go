@@ -79,8 +79,7 @@ func commandGroups(target *remote.Target) []commandGroup {
 		verbs.CompleteTypes(c, "type", target)
 	}
 	return []commandGroup{
-		{"Files", files},
-		{"Data model", []*cobra.Command{models.Command(target)}},
+		{"Files", append(files, models.Command(target))},
 		{"Cluster", []*cobra.Command{newDB(target), database.Health(target)}},
 		{"Running nodes", []*cobra.Command{launch.Serve(), launch.Dev(), newTour(), launch.Config(&target.Output), obs.Command(target), bench.Command(target)}},
 		{"Client", []*cobra.Command{login.Command(target), login.Logout(target), login.Whoami(target), login.Contexts(target), newBatch(target), undo.Command(target), bridge.Command(target)}},
