@@ -9,7 +9,6 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/registry/contract"
 	"github.com/weir-store/weir/core/system"
-	"github.com/weir-store/weir/core/tenancy"
 )
 
 // Run is one apply.
@@ -128,58 +127,6 @@ func (c *Change) changed() object {
 	}
 
 	return fields
-}
-
-// writeScope creates or updates a scope, but leaves wider public access to publish.
-func (a applier) writeScope(c *Change) error {
-	if c.Action == Update {
-		return a.updateScope(c)
-	}
-
-	if c.stored != nil {
-		if err := a.update(tenancy.Update.Operation, c.stored, object{"model_key": nil}); err != nil {
-			return err
-		}
-	}
-
-	return a.create(c.identity, c.to)
-}
-
-func (a applier) updateScope(c *Change) error {
-	changes := c.changed()
-	if c.WidensAccess {
-		delete(changes, "public")
-	}
-
-	if len(changes) == 0 {
-		return nil
-	}
-
-	if changes["metadata"] != nil {
-		changes["metadata"] = metadataPatch(c.from, c.to)
-	}
-
-	return a.update(tenancy.Update.Operation, c.stored, changes)
-}
-
-// metadataPatch returns the member metadata for the update of a scope, in which null removes a key.
-func metadataPatch(from, to object) object {
-	patch := object{}
-	for name := range asObject(from["metadata"]) {
-		patch[name] = nil
-	}
-
-	return merged(patch, asObject(to["metadata"]))
-}
-
-func (a applier) publish(c *Change) error {
-	if !c.WidensAccess {
-		return nil
-	}
-
-	_, err := a.call(tenancy.Update.Operation, object{"id": a.scopeIDs[c.Name], "public": c.to["public"]})
-
-	return err
 }
 
 // addRenames gives a contract its new entries of renamed ahead of its other fields, if other guards change too.

@@ -3,6 +3,7 @@ package model
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -35,17 +36,20 @@ func nextOf(id identity) identity {
 
 // writeConstraints builds the new and the changed unique constraints, and waits for builds that are running.
 func (a applier) writeConstraints() error {
+	removals := a.changesOf(uniqueKind, Remove)
+	early := slices.DeleteFunc(slices.Clone(removals), func(c *Change) bool { return !c.early })
+	if err := a.forEach(early, a.remove); err != nil {
+		return err
+	}
+
 	create := func(c *Change) error { return a.create(c.identity, c.to) }
 	if err := a.forEach(a.changesOf(uniqueKind, Create), create); err != nil {
 		return err
 	}
 
-	if err := a.replaceConstraints(); err != nil {
-		return err
-	}
-
 	for _, wanted := range a.model.records.sorted(uniqueKind) {
-		if r := a.store.records[wanted.identity]; r != nil && r.status == unique.Active {
+		r := a.store.records[wanted.identity]
+		if r != nil && (r.status == unique.Active || a.updates(r)) {
 			continue
 		}
 
@@ -54,64 +58,44 @@ func (a applier) writeConstraints() error {
 		}
 	}
 
-	return nil
-}
+	// The successors that an interrupted apply no longer needs would take the room of the next ones.
+	needless := slices.DeleteFunc(removals, func(c *Change) bool {
+		r := a.replacedBy(c.identity)
 
-// replaceConstraints changes constraints without a moment in which neither the old nor the new one is in force. It
-// builds all successors first, as far as their types have room, since a constraint can move to another name.
-func (a applier) replaceConstraints() error {
-	var built []*Change
-	for _, c := range a.changesOf(uniqueKind, Update) {
-		err := a.buildSuccessor(c)
-		if hasCode(err, fault.LimitExceeded) && built != nil {
-			if err := a.forEach(built, a.succeed); err != nil {
-				return err
-			}
-
-			built = nil
-			err = a.buildSuccessor(c)
-		}
-
-		if err != nil {
-			return a.failed(c.identity, err)
-		}
-
-		built = append(built, c)
-	}
-
-	return a.forEach(built, a.succeed)
-}
-
-// buildSuccessor puts a changed constraint into force under its temporary name.
-func (a applier) buildSuccessor(c *Change) (err error) {
-	next := nextOf(c.identity)
-	if left := a.store.records[next]; left != nil && left.status != unique.Failed && equal(left.fields, c.to) {
-		err = a.awaitConstraint(next)
-	} else if err = a.deleteConstraint(next); err == nil {
-		err = a.buildConstraint(next, c.to)
-	}
-
-	if errors.Is(err, errBuild) {
-		return errors.Join(err, a.deleteConstraint(next))
-	}
-
-	return err
-}
-
-// succeed gives the name of a constraint to its successor. There is no call that renames one, so it is built again.
-func (a applier) succeed(c *Change) error {
-	if err := a.deleteConstraint(c.identity); err != nil {
+		return r == nil || a.updates(r)
+	})
+	if err := a.forEach(needless, a.remove); err != nil {
 		return err
 	}
 
-	if err := a.buildConstraint(c.identity, c.to); err != nil {
-		return err
-	}
-
-	return a.deleteConstraint(nextOf(c.identity))
+	return a.replaceConstraints()
 }
 
+// updates reports whether the apply updates a record.
+func (p *Plan) updates(r *record) bool {
+	isUpdate := func(c *Change) bool { return c.Action == Update && c.identity == r.identity }
+
+	return slices.ContainsFunc(p.Changes, isUpdate)
+}
+
+// buildConstraint replaces the constraint that has a name, and waits for its build. It keeps one that has the fields
+// already, since another apply may rely on it.
 func (a applier) buildConstraint(id identity, fields object) error {
+	found, err := a.findConstraint(id)
+	if err != nil {
+		return err
+	}
+
+	if found != nil && found["status"] != unique.Failed && equal(uniqueKind.complete(found), fields) {
+		return a.awaitConstraint(id)
+	}
+
+	if found != nil {
+		if err := a.deleteConstraint(id); err != nil {
+			return err
+		}
+	}
+
 	if err := a.create(id, fields); err != nil {
 		return err
 	}

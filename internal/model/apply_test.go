@@ -77,6 +77,8 @@ func TestDiffMarksWiderAccess(t *testing.T) {
 		{[]string{"[user.read]", "[user.write]"}, []string{"update role desk widens"}},
 		{[]string{"require_contracts: true", "require_contracts: false"}, []string{"update cluster widens"}},
 		{[]string{"require_contracts: true", "require_org: true"}, []string{"update cluster"}},
+		{[]string{"require_contracts: true", "max_orgs_per_user: 99"}, []string{"update cluster widens"}},
+		{[]string{"require_contracts: true", "max_orgs_per_user: 1"}, []string{"update cluster"}},
 		{[]string{"defaults: true", "mode: warn"}, []string{"update contract contact widens"}},
 		{[]string{"on_delete: restrict", "on_delete: keep"}, []string{"update contract contact widens"}},
 		{[]string{"per: organization", "per: cluster"}, []string{"update unique contact/email"}},

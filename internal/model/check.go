@@ -123,8 +123,9 @@ func absent(k *kind, fields object) []string {
 func (f *file) writeTo(s session) error {
 	var problems Problems
 	w := &writer{session: s, app: f.app, scopeIDs: map[string]string{}}
+	scopes := len(f.records.sorted(scopeKind))
 	for _, r := range f.records.sorted() {
-		if r.kind == ruleKind && len(w.scopeIDs) < len(f.records.sorted(scopeKind)) {
+		if r.kind == ruleKind && len(w.scopeIDs) < scopes {
 			continue // it may name the scope that was refused
 		}
 

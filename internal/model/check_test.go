@@ -42,6 +42,8 @@ func TestMistakesHaveTheirLineAndFix(t *testing.T) {
 		{"data.phone: {}", "data.Phone: {}", 22, "write data.phone"},
 		{"{redactions: {data.phone: {}}}", "{redaction: {data.phone: {}}}", 22, "write redactions"},
 		{"{redactions: {data.phone: {}}}", "", 22, "would deny everything"},
+		{"{redactions: {data.phone: {}}}", "{conditions: }", 22, "would deny everything"},
+		{"require_contracts: true", "require_contracts: ", 28, "has no value"},
 		{"unless_member_of: staff", "unless_member_of: Staff", 23, "write staff"},
 		{"of: staff", "of: scp_01890a5d0c1e7000a000000000000004", 23, "has no scope"},
 		{"paths: [data.plan]", "action: delte", 23, "write delete"},

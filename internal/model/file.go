@@ -36,7 +36,9 @@ type file struct {
 	places map[identity]map[string]place
 	// types are the names in the section types.
 	types []string
-	root  place
+	// constrained are those that have the member unique.
+	constrained []string
+	root        place
 }
 
 // locate returns the place of a JSON Pointer into the fields of a record.
@@ -257,7 +259,15 @@ func (r *reader) readSections(root node) {
 	}
 
 	if n, ok := top["cluster"]; ok {
-		r.addPlain(identity{kind: clusterKind}, n)
+		r.readSettings(n)
+	}
+}
+
+func (r *reader) readSettings(n node) {
+	for name, value := range r.addPlain(identity{kind: clusterKind}, n) {
+		if value == nil {
+			r.report(node{place: n.below("/" + name)}, name+" has no value", "write one, or remove the line")
+		}
 	}
 }
 
@@ -290,6 +300,10 @@ func (r *reader) readScope(n node) {
 func (r *reader) readType(n node) {
 	r.types = append(r.types, n.name)
 	members := r.known(n, append(namesOf(contractKind.fields()), "unique", "rules"))
+
+	if _, ok := members["unique"]; ok {
+		r.constrained = append(r.constrained, n.name)
+	}
 
 	for _, m := range r.named(members["unique"]) {
 		if strings.HasSuffix(m.name, nextSuffix) {

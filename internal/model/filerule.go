@@ -41,7 +41,7 @@ func (r *reader) readRule(typ string, n node) {
 	mistakes := len(r.problems)
 	members := r.known(n, slices.Concat(conditionNames(), []string{"types", "scopes"}, namesOf(ruleKind.fields())))
 	written := r.conditionsOf(members)
-	if _, explicit := members["conditions"]; len(written) == 0 && !explicit && len(r.problems) == mistakes {
+	if len(written) == 0 && members["conditions"].value() == nil && len(r.problems) == mistakes {
 		r.report(n, "the rule has no conditions, so it would deny everything", "add one, or write conditions: {}")
 	}
 
@@ -107,16 +107,16 @@ func (r *reader) targets(n node) (names []string) {
 
 // checkScopes reports the names in a text or a list that are not scopes of the model.
 func (r *reader) checkScopes(n node) {
-	var declared []string
-	for _, scope := range r.records.sorted(scopeKind) {
-		declared = append(declared, scope.name)
-	}
-
 	fix := "declare it in the section scopes"
 	for i, item := range asList(n.value()) {
 		name := canon.NormalizeText(fmt.Sprint(item))
-		if slices.Contains(declared, name) {
+		if r.records[identity{scopeKind, name}] != nil {
 			continue
+		}
+
+		var declared []string
+		for _, scope := range r.records.sorted(scopeKind) {
+			declared = append(declared, scope.name)
 		}
 
 		at := node{place: n.below("/" + strconv.Itoa(i))}

@@ -12,12 +12,14 @@ import (
 // maxExamples limits the objects that Misfits names.
 const maxExamples = 5
 
-// Misfits are the stored objects that break a new schema.
+// Misfits are the stored objects that break a new schema, or have different values at the paths of a renamed field.
 type Misfits struct {
 	// Checked is false if the caller lacks the permission data.read. The numbers are then 0.
-	Checked  bool     `json:"checked"`
-	Objects  int64    `json:"objects"`
-	Count    int      `json:"count"`
+	Checked bool  `json:"checked"`
+	Objects int64 `json:"objects"`
+	Count   int   `json:"count"`
+	// Denied is the number of further objects, which a rule keeps the caller from reading.
+	Denied   int64    `json:"denied,omitempty"`
 	Examples []Misfit `json:"examples,omitempty"`
 }
 
@@ -50,6 +52,10 @@ func (p *Plan) countMisfits(s session) error {
 			problem = at.problem("objects-invalid",
 				fmt.Sprintf("%d of %d stored objects of the type %s would not fit", m.Count, m.Objects, c.Name),
 				"change them with weir object rewrite")
+		case m.Denied > 0:
+			problem = at.problem("objects-unchecked",
+				fmt.Sprintf("could not check %d objects of the type %s, since a rule denies it", m.Denied, c.Name),
+				"apply the model as a principal that the rule does not match")
 		default:
 			continue
 		}
@@ -68,6 +74,10 @@ func (p *Plan) countMisfits(s session) error {
 // changesVerdicts reports whether the change of a contract may refuse data that it has accepted.
 func (c *Change) changesVerdicts() bool {
 	differs := func(name string) bool { return !equal(c.from[name], c.to[name]) }
+	if len(renamesIn(c.to)) > 0 && differs("renamed") { // the two paths of an entry can have different values
+		return true
+	}
+
 	if equal(c.to["schema"], object{}) {
 		return false
 	}
@@ -89,7 +99,7 @@ func (p *Plan) checkObjects(s session, c *Change) error {
 	}
 
 	input := object{"type": c.Name, "all_data": true}
-	for _, name := range []string{"schema", "formats", "edition"} {
+	for _, name := range []string{"schema", "formats", "edition", "renamed"} {
 		input[name] = c.to[name]
 	}
 
@@ -112,6 +122,7 @@ func (p *Plan) checkObjects(s session, c *Change) error {
 // add counts a page of contract.check.
 func (m *Misfits) add(page object) {
 	m.Objects += asInteger(page["checked"])
+	m.Denied += asInteger(page["denied"])
 	for _, item := range asList(page["items"]) {
 		m.Count++
 		if len(m.Examples) == maxExamples {

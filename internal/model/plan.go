@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/weir-store/weir/core/objects/unique"
 	"github.com/weir-store/weir/core/op"
@@ -47,6 +46,8 @@ type Change struct {
 	stored *record
 	// from and to are the fields that are in force before and after the change; nil if the record is not.
 	from, to object
+	// early marks the removal of a unique constraint that makes room for another.
+	early bool
 }
 
 // FieldChange is a value that a change adds, replaces or removes.
@@ -93,6 +94,7 @@ func (m *Model) Diff(ctx context.Context, runner op.Runner, options Options) (*P
 		}
 	}
 
+	p.findRoom()
 	p.Differs = len(p.Changes) > 0
 
 	return p, p.countMisfits(s)
@@ -162,11 +164,7 @@ func memberOf(o object, name string) any {
 // compare adds the changes for a record of the model. r is the stored one, if any.
 func (p *Plan) compare(wanted, r *record) {
 	id := wanted.identity
-	if r != nil && r.app != "" && !p.store.owns(r) && r.status != archived {
-		p.Errors = append(p.Errors, p.model.file.locate(id, "").problem("other-app",
-			fmt.Sprintf("the %s belongs to the application %s", id, r.app),
-			"keep it in one model, or remove its model_key in the cluster to take it over"))
-	}
+	p.checkOwner(id, r)
 
 	if r == nil || r.status == archived || r.status == unique.Failed {
 		p.addCreation(wanted, r)
@@ -190,7 +188,34 @@ func (p *Plan) compare(wanted, r *record) {
 
 	if !equal(kept, to) {
 		p.add(Remove, id, r, kept, to)
+		p.checkFurtherTargets(id, from, to)
 	}
+}
+
+// checkOwner refuses a record that another application has marked. A unique constraint has the mark of its contract.
+func (p *Plan) checkOwner(id identity, r *record) {
+	if typ, _ := id.split(); id.kind == uniqueKind && p.model.records[identity{contractKind, typ}] == nil {
+		r = p.store.records[identity{contractKind, typ}]
+	}
+
+	if r != nil && r.app != "" && !p.store.owns(r) && r.status != archived {
+		p.Errors = append(p.Errors, p.model.file.locate(id, "").problem("other-app",
+			fmt.Sprintf("the %s belongs to the application %s", r.identity, r.app),
+			"keep it in one model, or remove its model_key in the cluster to take it over"))
+	}
+}
+
+// checkFurtherTargets refuses to change a retention rule that keeps targets which the file lacks, since it would remove
+// their objects by a period that was written for others.
+func (p *Plan) checkFurtherTargets(id identity, from, to object) {
+	conditions := asObject(to["conditions"])
+	if p.options.Prune || conditions["retention"] == nil || equal(from["conditions"], conditions) {
+		return
+	}
+
+	p.Errors = append(p.Errors, p.model.file.locate(id, "").problem("further-targets",
+		fmt.Sprintf("the new retention of the %s would also apply to targets that the file lacks", id),
+		"pass --prune to unbind them, or give the rule another name"))
 }
 
 // addCreation adds the changes for a record that is not in force. r is one that was, if any.
@@ -234,7 +259,7 @@ func (c *Change) consequence() string {
 	to := c.to
 	retention := asObject(asObject(to["conditions"])["retention"])
 	for path, reference := range asObject(to["references"]) {
-		was := asObject(asObject(from["references"])[path])
+		was := referenceAt(from, path, renamesIn(to))
 		if asObject(reference)["on_delete"] == contract.Cascade && was["on_delete"] != contract.Cascade {
 			return "from now on, the deletion of a target deletes its referrers"
 		}
@@ -259,24 +284,12 @@ func withParts(k *kind, wanted, from object) object {
 		switch items, isObject := from[part].(object); {
 		case part == "renamed":
 			kept[part] = keptRenames(wanted, from)
+		case part == "references":
+			kept[part] = keptReferences(wanted, from)
 		case isObject:
 			kept[part] = merged(items, asObject(wanted[part]))
 		default:
 			kept[part] = sortedList(slices.Concat(asTexts(from[part]), asTexts(wanted[part])))
-		}
-	}
-
-	return kept
-}
-
-// keptRenames returns the entries of renamed in two contracts. It omits a stored one that the model reverses, since
-// the new entry joins the same paths.
-func keptRenames(wanted, from object) object {
-	entries := asObject(wanted["renamed"])
-	kept := merged(asObject(from["renamed"]), entries)
-	for old, next := range entries {
-		if entries[asText(next)] == nil && kept[asText(next)] == old {
-			delete(kept, asText(next))
 		}
 	}
 
@@ -288,7 +301,7 @@ func withBuiltReferences(wanted, from object) object {
 	references := merged(asObject(wanted["references"]))
 	for path, item := range references {
 		is := asObject(item)
-		was := asObject(asObject(from["references"])[path])
+		was := referenceAt(from, path, keptRenames(wanted, from))
 		if was["existing"] == true && was["type"] == is["type"] && was["on_delete"] == is["on_delete"] {
 			references[path] = merged(is, object{"existing": true})
 		}
@@ -320,32 +333,6 @@ func (p *Plan) compareFurther(r *record) {
 			c.Note = fmt.Sprintf("archive it, or adopt it with weir model pull --app %s --adopt %s", p.App, r.id)
 		}
 	}
-}
-
-// compareFurtherConstraint is compareFurther for a unique constraint, which belongs to the application of its type.
-func (p *Plan) compareFurtherConstraint(r *record) {
-	typ, _ := r.split()
-	c := p.store.records[identity{contractKind, typ}]
-	inModel := slices.Contains(p.model.file.types, typ)
-	replaced, isNext := strings.CutSuffix(r.name, nextSuffix)
-
-	switch {
-	case isNext && p.replaces(typ, replaced):
-		change := p.add(Remove, r.identity, r, r.fields, nil)
-		change.NeedsPrune = false
-		change.WidensAccess = false
-		change.Note = "an earlier apply has left it"
-	case inModel && c != nil && c.app != "" && c.status == active && !p.store.owns(c):
-	case inModel || p.store.owns(c):
-		p.add(Remove, r.identity, r, r.fields, nil)
-	}
-}
-
-// replaces reports whether a type of the model has a unique constraint whose successor begins with a name.
-func (p *Plan) replaces(typ, name string) bool {
-	return slices.ContainsFunc(p.model.records.sorted(uniqueKind), func(r *record) bool {
-		return strings.HasPrefix(r.name, typ+"/") && nextOf(r.identity).name == name+nextSuffix
-	})
 }
 
 // guardsModel reports whether a rule is bound to a scope of the application, or applies to one of its types by name.

@@ -72,7 +72,8 @@ func flatRule(typ string, fields object) object {
 }
 
 // fileOf returns the content of the file that has some stored records. Its members are in the order for people.
-func fileOf(app string, all records) canon.Value {
+// It also declares some types, without giving them a contract.
+func fileOf(app string, all records, declared []string) canon.Value {
 	root := object{"app": app}
 	within := func(names ...string) object {
 		at := root
@@ -106,6 +107,12 @@ func fileOf(app string, all records) canon.Value {
 			root["cluster"] = ordered(fields, order...)
 		default:
 			within(r.kind.noun + "s")[name] = ordered(fields, order...)
+		}
+	}
+
+	for _, typ := range declared {
+		if members := within("types", typ); len(members) == 0 {
+			members["rules"] = object{}
 		}
 	}
 

@@ -1,8 +1,10 @@
 package model
 
 import (
+	"bytes"
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -71,7 +73,31 @@ func Pull(ctx context.Context, runner op.Runner, app string) (*Pulled, error) {
 		})
 	}
 
-	return &Pulled{Findings: p.findings, content: fileOf(p.store.app, p.records)}, nil
+	pulled := &Pulled{Findings: p.findings, content: fileOf(p.store.app, p.records, p.bareTargets())}
+
+	return pulled, pulled.check(ctx)
+}
+
+// check adds the problems that Load finds in the file. A cluster accepts guards with findings, and some names that a
+// file cannot have.
+func (p *Pulled) check(ctx context.Context) error {
+	text, err := p.YAML()
+	if err != nil {
+		return err
+	}
+
+	_, err = Load(ctx, Source{Name: "-", Stdin: bytes.NewReader(text)})
+	problems, invalid := errors.AsType[Problems](err)
+	if !invalid {
+		return err
+	}
+
+	for _, x := range problems {
+		detail := "weir model check refuses the file: " + x.Detail
+		p.Findings = append(p.Findings, Problem{Code: x.Code, Detail: detail, Fix: x.Fix})
+	}
+
+	return nil
 }
 
 func newPuller(s session, app string, chosen map[string]string) (*puller, error) {
@@ -269,6 +295,20 @@ func (p *puller) addRule(r *record) error {
 	}
 
 	return nil
+}
+
+// bareTargets returns the types that references name, and that have no contract of any application.
+func (p *puller) bareTargets() (types []string) {
+	for _, r := range p.records.sorted(contractKind) {
+		for _, reference := range asObject(r.fields["references"]) {
+			typ := asText(asObject(reference)["type"])
+			if c := p.store.records[identity{contractKind, typ}]; c == nil || c.status == archived {
+				types = append(types, typ)
+			}
+		}
+	}
+
+	return types
 }
 
 func (p *puller) scopeIDs() map[string]string { return (&stored{records: p.records}).scopeIDs() }

@@ -72,9 +72,9 @@ func (g generator) model() string {
 }
 
 func (g generator) typ() object {
-	properties := `{"link":{},"c":{},"a":{},"b":{},"d":{}}`
+	properties := `{"link":{},"c":{},"a":{},"b":{},"d":{},"e":{}}`
 	if g.IntN(2) == 0 {
-		properties = `{"a":{"type":"string"},"b":{},"c":{},"d":{},"link":{}}`
+		properties = `{"a":{"type":"string"},"b":{},"c":{},"d":{},"e":{},"link":{}}`
 	}
 
 	references := []object{}
@@ -87,11 +87,12 @@ func (g generator) typ() object {
 	return object{
 		"schema": json.RawMessage(`{"properties":` + properties + `}`), "mode": pick(g, "enforce", "warn"),
 		"label": pick(g, []string{}, []string{g.path()}), "references": references,
-		"renamed": pick(g, object{}, object{}, object{"data.c": "data.d"}, object{"data.d": "data.c"}),
-		"rules":   g.some(func(string) any { return g.rule() }, "r1", "r2", "r3"),
+		"renamed": pick(g, object{}, object{}, object{"data.c": "data.d"}, object{"data.d": "data.c"},
+			object{"data.c": "data.e"}, object{"data.e": "data.c"}, object{"data.d": "data.e"}),
+		"rules": g.some(func(string) any { return g.rule() }, "r1", "r2", "r3"),
 		"unique": g.some(func(string) any {
 			return object{"paths": []string{g.path()}, "per": pick(g, "creator", "cluster")}
-		}, "u1", "u2"),
+		}, "u1", "u2", "u3"),
 	}
 }
 

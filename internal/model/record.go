@@ -184,7 +184,14 @@ type records map[identity]*record
 
 // sorted returns the records of some kinds, or of all.
 func (all records) sorted(some ...*kind) []*record {
-	list := slices.SortedFunc(maps.Values(all), func(a, b *record) int { return a.compare(b.identity) })
+	var list []*record
+	for _, r := range all {
+		if some == nil || slices.Contains(some, r.kind) {
+			list = append(list, r)
+		}
+	}
 
-	return slices.DeleteFunc(list, func(r *record) bool { return some != nil && !slices.Contains(some, r.kind) })
+	slices.SortFunc(list, func(a, b *record) int { return a.compare(b.identity) })
+
+	return list
 }

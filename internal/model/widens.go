@@ -2,8 +2,8 @@ package model
 
 import (
 	"slices"
+	"strings"
 
-	"github.com/weir-store/weir/core/datapath"
 	"github.com/weir-store/weir/core/objects/unique"
 	"github.com/weir-store/weir/core/registry/contract"
 	"github.com/weir-store/weir/core/rules"
@@ -31,11 +31,24 @@ func (p *Plan) widens(c *Change) bool {
 	}
 }
 
-func widensPublic(from, to any) bool {
-	readers := []string{"", string(tenancy.AllUsers), string(tenancy.Anyone)}
-	rank := func(public any) int { return slices.Index(readers, asText(asObject(public)["read"])) }
+func widensPublic(from, to any) bool { return !equal(commonPublic(from, to), to) }
 
-	return rank(to) > rank(from) || (asObject(to)["share"] != nil && asObject(from)["share"] == nil)
+// commonPublic returns the public access that two settings of a scope both give.
+func commonPublic(from, to any) any {
+	if from == nil || to == nil {
+		return nil
+	}
+
+	common := merged(asObject(to))
+	if asObject(from)["read"] == string(tenancy.AllUsers) {
+		common["read"] = asObject(from)["read"]
+	}
+
+	if asObject(from)["share"] == nil {
+		delete(common, "share")
+	}
+
+	return common
 }
 
 func widensContract(from, to object) bool {
@@ -47,15 +60,15 @@ func widensContract(from, to object) bool {
 		return true
 	}
 
-	entries := asObject(to["renamed"])
-	for old, next := range asObject(from["renamed"]) {
-		if entries[old] != next && entries[asText(next)] != old {
+	known := renamesIn(to)
+	for old, next := range renamesIn(from) {
+		if known.last(old) != known.last(asText(next)) {
 			return true
 		}
 	}
 
 	for path, item := range asObject(from["references"]) {
-		if widensReference(asObject(item), asObject(asObject(to["references"])[path])) {
+		if widensReference(asObject(item), referenceAt(to, path, known)) {
 			return true
 		}
 	}
@@ -75,10 +88,10 @@ func widensReference(from, to object) bool {
 func widensSettings(from, to object) bool {
 	turns := func(name string, value any) bool { return from[name] != value && to[name] == value }
 	grows := func(name string) bool { return asInteger(to[name]) > asInteger(from[name]) }
+	raisesLimit := func(name string) bool { return strings.HasPrefix(name, "max_") && grows(name) }
 
 	return turns("trust_all_users", true) || turns("require_org", false) || turns("require_contracts", false) ||
-		turns("secret_reveal", "on") || grows("access_token_seconds") || grows("max_tuple_depth") ||
-		grows("max_tuple_fan_out")
+		turns("secret_reveal", "on") || grows("access_token_seconds") || slices.ContainsFunc(sortedNames(to), raisesLimit)
 }
 
 // widensRule reports whether a rule may match fewer calls after a change. to is nil if it ends.
@@ -92,7 +105,7 @@ func (p *Plan) widensRule(from, to object) bool {
 		return true
 	}
 
-	if from["effect"] == rules.Deny && to["effect"] != rules.Deny {
+	if from["rule_type"] != to["rule_type"] || (from["effect"] == rules.Deny && to["effect"] != rules.Deny) {
 		return true
 	}
 
@@ -110,58 +123,10 @@ func (p *Plan) widensRule(from, to object) bool {
 
 	is := asObject(to["conditions"])
 
-	return typeOfRule(was) != typeOfRule(is) || slices.ContainsFunc(sortedNames(is), func(name string) bool {
+	return slices.ContainsFunc(sortedNames(is), func(name string) bool {
 		return was[name] == nil || known.widenCondition(name, was[name], is[name])
 	})
 }
-
-// renames are the entries of renamed that a type has after an apply.
-type renames object
-
-func (p *Plan) renamesOf(typ string) renames {
-	id := identity{contractKind, typ}
-	var wanted, from object
-	if c := p.model.records[id]; c != nil {
-		wanted = c.fields
-	}
-
-	if c := p.store.records[id]; c != nil && !p.options.Prune {
-		from = c.fields
-	}
-
-	return keptRenames(wanted, from)
-}
-
-// newest returns the names that the path of a guard has after all renames.
-func (r renames) newest(path string) []string {
-	names := namesIn(path)
-	for range len(r) {
-		for _, old := range sortedNames(r) {
-			if prefix := namesIn(old); hasPrefix(names, prefix) {
-				names = slices.Concat(namesIn(asText(r[old])), names[len(prefix):])
-			}
-		}
-	}
-
-	return names
-}
-
-// namesIn returns the names of a path below the data, as a filter reads it.
-func namesIn(path string) []string {
-	readings := datapath.Readings(path)
-	if len(readings) == 0 {
-		return []string{path}
-	}
-
-	return readings[len(readings)-1].Names()
-}
-
-func hasPrefix(names, prefix []string) bool {
-	return len(prefix) <= len(names) && slices.Equal(names[:len(prefix)], prefix)
-}
-
-// covers reports whether a guard of one path also guards another.
-func (r renames) covers(path, other string) bool { return hasPrefix(r.newest(other), r.newest(path)) }
 
 func (r renames) widenCondition(name string, from, to any) bool {
 	switch name {
@@ -211,11 +176,5 @@ func (r renames) widenConstraint(from, to object) bool {
 		return true
 	}
 
-	isNew := func(path string) bool {
-		same := func(old string) bool { return slices.Equal(r.newest(old), r.newest(path)) }
-
-		return !slices.ContainsFunc(asTexts(from["paths"]), same)
-	}
-
-	return (to["per"] != from["per"] && to["per"] != unique.PerCluster) || slices.ContainsFunc(asTexts(to["paths"]), isNew)
+	return (to["per"] != from["per"] && to["per"] != unique.PerCluster) || !r.includes(from["paths"], to["paths"])
 }

@@ -80,7 +80,7 @@ func describeValue(value any, whole bool) string {
 
 func describeMisfits(m *model.Misfits) []string {
 	switch {
-	case m == nil || (m.Checked && m.Objects == 0):
+	case m == nil || (m.Checked && m.Objects+m.Denied == 0):
 		return nil
 	case !m.Checked:
 		return []string{"could not check the stored objects without the permission data.read"}
@@ -89,6 +89,10 @@ func describeMisfits(m *model.Misfits) []string {
 	lines := []string{fmt.Sprintf("%d of %d stored objects would not fit", m.Count, m.Objects)}
 	for _, x := range m.Examples {
 		lines = append(lines, fmt.Sprintf("  %s %s %s", x.ID, x.Pointer, x.Detail))
+	}
+
+	if m.Denied > 0 {
+		lines = append(lines, fmt.Sprintf("could not check %d more, because a rule denies it", m.Denied))
 	}
 
 	return lines

@@ -1,0 +1,287 @@
+package model_test
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/internal/model"
+	"github.com/weir-store/weir/tests/testkit"
+)
+
+// interrupt applies a model, and loses the reply of its nth command. It reports whether the apply had that many.
+func (w *world) interrupt(text string, options model.Options, n int) bool {
+	w.t.Helper()
+	runner := watched{w.admin, func(*op.Call) error {
+		if n--; n == 0 {
+			return errInterrupted
+		}
+
+		return nil
+	}}
+
+	err := w.diff(text, options).Apply(w.t.Context(), model.Run{Runner: runner})
+	if err != nil && !errors.Is(err, errInterrupted) {
+		w.t.Fatalf("apply: %v\n%s", err, text)
+	}
+
+	return err != nil
+}
+
+func TestRulesOfTheModelDoNotStopItsScopes(t *testing.T) {
+	t.Parallel()
+
+	const text = "app: a\nscopes: {shop: {public: anyone}}\n" +
+		"rules: {read-only: {scopes: [shop], action: write}, fixed: {scopes: [shop], action: scope_modify}}"
+
+	w := newWorld(t)
+	w.apply(text, plain)
+	w.expectChanges(text, prune)
+
+	next := edited(t, text, "{public: anyone}", "{name: Shop, public: {read: users, share: users}}")
+	w.as("ann").apply(next, plain)
+	w.expectChanges(next, prune)
+
+	w.do("rule.create", `{"name":"own","rule_type":"access","effect":"deny","conditions":{"action":"write"},`+
+		`"targets":[{"target_type":"scope","target_id":%q}]}`, w.Scope("a/shop"))
+	testkit.Contains(t, fmt.Sprint(w.tryApply(text, plain)), "a rule denies")
+	w.expectChanges(next, prune, "drift rule own")
+}
+
+func TestNarrowerReadersComeFirst(t *testing.T) {
+	t.Parallel()
+
+	w := newWorld(t)
+	w.apply(crm, plain)
+
+	next := edited(t, crm, "anyone", "{read: users, share: users}", "hide-phone: {redactions: {data.phone: {}}}", "")
+	w.interrupt(next, prune, 1)
+	if got := fmt.Sprint(w.do("scope.get", `{"id":%q}`, w.Scope("crm/catalog"))["public"]); got != "map[read:users]" {
+		t.Errorf("the scope has the public access %s after the first command, want only read for users", got)
+	}
+}
+
+func TestStoredRenamesStayWithoutPrune(t *testing.T) {
+	t.Parallel()
+
+	withEntries := func(entries string) string { return "app: a\ntypes: {note: {renamed: {" + entries + "}}}" }
+	for _, entries := range []string{"data.a: data.d", "data.c: data.a", "data.b: data.d, data.c: data.a"} {
+		w := newWorld(t)
+		w.apply(withEntries("data.a: data.b, data.b: data.c"), plain)
+
+		text := withEntries(entries)
+		w.expectChanges(text, plain, "update contract note", "remove contract note widens")
+		w.apply(text, plain)
+		w.expectChanges(text, plain, "remove contract note widens")
+		w.apply(text, prune)
+		w.expectChanges(text, prune)
+	}
+}
+
+func TestReferenceMovesWithItsField(t *testing.T) {
+	t.Parallel()
+
+	const text = "app: a\ntypes: {firm: {}, user: {references: [{path: data.old, type: firm, on_delete: cascade}]}}"
+
+	w := newWorld(t)
+	w.apply(text, plain)
+
+	next := edited(t, text, "data.old", "data.new", "{references", "{renamed: {data.old: data.new}, references")
+	w.expectChanges(next, plain, "update contract user")
+
+	next = edited(t, next, "cascade", "keep")
+	w.apply(next, plain)
+	w.expectChanges(next, plain)
+}
+
+func TestRetentionDoesNotChangeForFurtherTargets(t *testing.T) {
+	t.Parallel()
+
+	const text = "app: a\nrules: {expire: {types: [invoice], retention: {action: delete, after_days: 3650}}}"
+
+	w := newWorld(t)
+	w.apply(text, plain)
+
+	next := edited(t, text, "invoice", "log", "3650", "1")
+	testkit.Contains(t, fmt.Sprint(w.tryApply(next, plain)), "line 2", "--prune")
+	w.expectChanges(text, prune)
+	w.apply(next, prune)
+}
+
+// constraints returns a model with a unique constraint for each NAME=FIELD.
+func constraints(per string, all ...string) string {
+	text := "app: a\ntypes:\n  note:\n    schema: {}\n    unique:\n"
+	for _, c := range all {
+		name, field, _ := strings.Cut(c, "=")
+		text += fmt.Sprintf("      %s: {paths: [data.%s], per: %s}\n", name, field, per)
+	}
+
+	return text
+}
+
+func TestInterruptedChangeOfConstraintsIsCompleted(t *testing.T) {
+	t.Parallel()
+
+	for _, after := range []string{
+		constraints("cluster", "a=a", "b=b", "c=c"), constraints("creator", "a=b", "b=c", "c=a"),
+	} {
+		w := newWorld(t)
+		before := constraints("creator", "a=a", "b=b", "c=c")
+		w.apply(before, plain)
+
+		w.admin = watched{w.Root, func(cause *op.Call) error {
+			stored := fmt.Sprint(call(t, w.Root, "unique.list", `{"type":"note"}`))
+			testkit.Contains(t, stored+" after "+cause.Op, "data.a", "data.b", "data.c")
+
+			return nil
+		}}
+
+		for n := 1; n <= 6 && w.interrupt(after, plain, n); n++ {
+			w.apply(after, plain)
+			w.expectChanges(after, prune)
+			before, after = after, before
+		}
+	}
+}
+
+func TestCollidingChangesKeepAConstraint(t *testing.T) {
+	t.Parallel()
+
+	for n := 1; n <= 3; n++ {
+		w := newWorld(t)
+		w.apply(constraints("creator", "a=a"), plain)
+
+		next := constraints("cluster", "a=a")
+		late := w.diff(next, plain)
+		w.interrupt(next, plain, n)
+
+		runner := watched{w.admin, func(call *op.Call) error {
+			if len(w.do("unique.list", `{"type":"note"}`)["items"].([]any)) == 0 {
+				return fmt.Errorf("%s has left no constraint", call.Op)
+			}
+
+			return nil
+		}}
+		if err := late.Apply(t.Context(), model.Run{Runner: runner}); err != nil {
+			t.Errorf("an apply after %d commands of another returned %v", n, err)
+		}
+	}
+}
+
+func TestRoomForConstraints(t *testing.T) {
+	t.Parallel()
+
+	w := newWorld(t)
+	full := constraints("cluster", "a=a", "b=b", "c=c", "d=d")
+	w.apply(full, plain)
+
+	for _, last := range []string{"d=e", "e=d"} {
+		err := w.tryApply(constraints("cluster", "a=a", "b=b", "c=c", last)+"roles: {desk: {permissions: []}}", prune)
+		testkit.Contains(t, fmt.Sprint(err), "line 9", "would need 5")
+		w.expectChanges(full, prune)
+	}
+
+	next := constraints("cluster", "a=a", "b=b", "e=e", "f=f")
+	testkit.Contains(t, fmt.Sprint(w.tryApply(next, plain)), "--prune")
+	w.apply(next, prune)
+	w.expectChanges(next, prune)
+}
+
+func TestConstraintsOfOthersStay(t *testing.T) {
+	t.Parallel()
+
+	const ruleOnly = "app: b\ntypes: {vote: {rules: {keep: {action: purge}}}}"
+
+	w := newWorld(t)
+	w.do("unique.create", `{"type":"vote","name":"once","paths":["data.idea"],"per":"creator"}`)
+	w.apply(ruleOnly, prune)
+	w.expectChanges(ruleOnly, prune, "drift unique vote/once")
+
+	w.apply(constraints("cluster", "a=a"), plain)
+	err := w.tryApply("app: b\ntypes: {note: {unique: {a: {paths: [data.b], per: creator}}}}", plain)
+	testkit.Contains(t, fmt.Sprint(err), "belongs to the application a")
+}
+
+func TestMisfitsOfRenamesAndDeniedObjects(t *testing.T) {
+	t.Parallel()
+
+	w := newWorld(t)
+	w.apply("app: a\ntypes: {note: {}}", plain)
+	w.Principal("eve").Object("note", `{"a":1,"b":2}`)
+
+	err := w.tryApply("app: a\ntypes: {note: {renamed: {data.a: data.b}}}", plain)
+	testkit.Contains(t, fmt.Sprint(err), "1 of 1 stored objects")
+
+	const denied = "app: a\nscopes: {s: }\ntypes: {note: {schema: {}, rules: {r: {action: read, unless_member_of: s}}}}"
+	w.as("ann").apply(denied, plain)
+	ben := w.as("ben")
+	w.do("principal.permit", `{"id":"ben","permission":"data.read"}`)
+	err = ben.tryApply(edited(t, denied, "schema: {}", "schema: {required: [c]}"), plain)
+	testkit.Contains(t, fmt.Sprint(err), "could not check", "--allow-misfits")
+}
+
+func TestPulledFileIsValidOrHasFindings(t *testing.T) {
+	t.Parallel()
+
+	w := newWorld(t)
+	w.do("contract.set", `{"type":"vote","schema":{},"references":[{"path":"data.idea","type":"idea"}]}`)
+	text, _ := w.pull("a")
+	w.expectChanges(text, prune)
+
+	w.do("contract.set", `{"type":"note","schema":{"properties":{"a":{"maxLenght":1}}}}`)
+	_, findings := w.pull("a")
+	testkit.Contains(t, findings.Error(), "check refuses", "maxLength")
+}
+
+func TestValuesOfAnotherKindHaveALine(t *testing.T) {
+	t.Parallel()
+
+	const text = `app: <a>
+scopes: {s: <{name: <S>, public: <{read: <users>}>, metadata: <{k: 1}>}>}
+types:
+  <t>:
+    schema: <{}>
+    label: <[<data.a>]>
+    renamed: <{data.x: <data.y>}>
+    references: <[<{path: <data.r>, type: <t>, existing: <true>}>]>
+    unique: <{<u>: <{paths: <[data.a]>, per: <cluster>}>}>
+    rules:
+      <a>: <{redactions: <{data.a: <{strategy: <omit>}>}>}>
+      b: {quota: <{max_count: <1>}>, scopes: <[<s>]>}
+      c: {retention: <{action: <delete>, after_days: 1}>}
+      d: {conditions: <{action: <create>, rate_limit: <{max_count: 1, window_seconds: <60>}>}>}
+      e: {unless_member_of: <s>, paths: <[data.a]>, types: <[t]>}
+roles: {<r>: <{permissions: <[]>}>}
+mail_templates: {<verify>: <{subject: <S>, text: "{{token}}"}>}
+cluster: <{max_schedules: <5>}>
+`
+
+	unmarked := strings.NewReplacer("<", "", ">", "")
+	values := []string{"null", "0", `" E\u0301\u0007"`, "{x: {y: 1}}", "[{x: 1}]"}
+
+	var starts []int
+	for end, c := range text {
+		if c == '<' {
+			starts = append(starts, end)
+		}
+
+		if c != '>' {
+			continue
+		}
+
+		start := starts[len(starts)-1]
+		starts = starts[:len(starts)-1]
+		for _, value := range values {
+			file := unmarked.Replace(text[:start] + value + text[end:])
+			_, err := tryLoad(t, file)
+			problems, _ := errors.AsType[model.Problems](err)
+			hasNoLine := func(p model.Problem) bool { return p.Line == 0 }
+			if err != nil && (problems == nil || slices.ContainsFunc(problems, hasNoLine)) {
+				t.Errorf("Load returned %v, want a model or problems with lines, for\n%s", err, file)
+			}
+		}
+	}
+}
