@@ -33,3 +33,17 @@ func (t throttled) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
 		}
 	}
 }
+
+// Unrestricted returns a runner for a long series of calls without the organization and the branch of an endpoint.
+// With all_data, a caller can name an organization that does not exist for its other calls.
+func (t *Target) Unrestricted(endpoint Endpoint) (op.Runner, error) {
+	endpoint.Org = ""
+	endpoint.Branch = ""
+
+	runner, err := t.Dial(endpoint)
+	if err != nil {
+		return nil, err
+	}
+
+	return t.ForLongSeries(runner, endpoint), nil
+}

@@ -27,6 +27,7 @@ type options struct {
 	expression, program string
 	reason, resume      string
 	dryRun              bool
+	allowExposure       bool
 	parallel            int
 }
 
@@ -37,7 +38,9 @@ func Command(target *remote.Target) *cobra.Command {
 		Use: "rewrite TYPE", Short: "Change the data of all objects of a type with jq or a program.",
 		Long: "Rewrite computes new data for each object, and patches the version that it has read. If another caller was\n" +
 			"faster, it reads and computes again. All changes have one request ID, for --resume and for weir undo. The exit\n" +
-			"status is 1 if an object was skipped. See weir docs show rewrite.",
+			"status is 1 if an object was skipped. See weir docs show rewrite.\n\n" +
+			"Before you rename a field, add it to renamed in the contract of the type. Redactions, protected fields and\n" +
+			"unique constraints do not follow a value otherwise.",
 		Example: "  weir object rewrite contact --jq '.mobile = .phone | del(.phone)' --dry-run\n" +
 			"  weir object rewrite order --all-data --jq '.total |= tonumber'",
 		ValidArgsFunction: cobra.NoFileCompletions,
@@ -61,6 +64,8 @@ func Command(target *remote.Target) *cobra.Command {
 	f.StringVar((*string)(&o.list.EnvironmentID), "environment-id", "",
 		"only objects in this environment, and those shared into it")
 	f.BoolVar(&o.dryRun, "dry-run", false, "count the changes and show some of them, but change nothing")
+	f.BoolVar(&o.allowExposure, "allow-exposure", false,
+		"also change the objects in which a redacted value gets a path that is not redacted")
 	f.StringVar(&o.resume, "resume", "",
 		"continue the rewrite with this `REQUEST_ID`, without the objects that it has changed")
 	f.StringVar(&o.reason, "reason", "", "reason for the change, kept in the history of each object")
@@ -129,6 +134,7 @@ func (o *options) run(c *cobra.Command, target *remote.Target) error {
 
 	err := r.run(ctx)
 	r.progress.Clear()
+	r.report.warn(r.moves.warning())
 
 	return r.report.print(target, err)
 }
@@ -157,7 +163,21 @@ func (r *rewrite) connect(ctx context.Context, target *remote.Target) error {
 		return err
 	}
 
-	r.history, err = openHistory(ctx, r.reader, r.resume, endpoint.Branch)
+	unrestricted, err := target.Unrestricted(endpoint)
+	if err != nil {
+		return err
+	}
 
-	return err
+	trail := r.reader
+	if r.list.AllData {
+		trail = unrestricted
+	}
+
+	if r.history, err = openHistory(ctx, trail, r.resume, endpoint.Branch); err != nil {
+		return err
+	}
+
+	r.guards = &guards{runner: unrestricted, typ: r.list.Type, report: r.report}
+
+	return r.guards.load(ctx)
 }

@@ -32,6 +32,7 @@ const (
 	causeNotOneObject  = "not-one-object"
 	causeNullMember    = "null-member"
 	causeInvalidResult = "invalid-result"
+	causeExposure      = "exposes-redacted"
 )
 
 const (
@@ -221,7 +222,8 @@ func (r *report) printNotes() {
 
 	switch {
 	case r.DryRun:
-		r.command.PrintErrln("note: nothing was changed; a dry run does not show which changes the store would refuse")
+		r.command.PrintErrln("note: nothing was changed; a dry run checks the schemas of the contracts that you can read, " +
+			"but the store can refuse a change for other reasons")
 	case r.Complete && r.Skipped > 0 && r.RequestID != "":
 		r.command.PrintErrln("note: to try the skipped objects again, repeat the command with --resume", r.RequestID)
 	}

@@ -23,6 +23,8 @@ type rewrite struct {
 	// reader waits for rate limits, and writer returns them.
 	reader, writer op.Runner
 	history        *history
+	guards         *guards
+	moves          moves
 	refusals       refusals
 	report         *report
 	progress       *terminal.Bar
@@ -154,16 +156,49 @@ func (r *rewrite) plan(ctx context.Context, page []objects.Object) (changes []*c
 		return nil, err
 	}
 
+	var edits []*edit
 	for i, o := range readable {
-		patch, skip := patchFor(o.Data, results[i])
+		e, skip := editFor(&o, results[i])
 		switch {
 		case skip != nil:
 			r.report.skip(o.ID, skip)
-		case len(patch.Members) == 0:
+		case len(e.patch.Members) == 0:
 			r.report.add(&r.report.Unchanged, 1)
 		default:
-			changes = append(changes, r.newChange(&o, patch.Append(nil)))
+			edits = append(edits, e)
 		}
+	}
+
+	return r.admit(ctx, edits)
+}
+
+// edit is the result of the transform for an object, before the guards are checked.
+type edit struct {
+	object               *objects.Object
+	before, after, patch canon.Value
+	// skip is set by a check that the edit fails.
+	skip *reason
+}
+
+// admit returns the changes for the edits that pass the checks, and reports the others.
+func (r *rewrite) admit(ctx context.Context, edits []*edit) (changes []*change, err error) {
+	if err := r.checkMoves(ctx, edits); err != nil {
+		return nil, err
+	}
+
+	for _, e := range edits {
+		if e.skip == nil && r.dryRun { // the store checks a real change
+			if e.skip, err = r.guards.validate(ctx, e); err != nil {
+				return nil, err
+			}
+		}
+
+		if e.skip != nil {
+			r.report.skip(e.object.ID, e.skip)
+			continue
+		}
+
+		changes = append(changes, r.newChange(e.object, e.patch.Append(nil)))
 	}
 
 	return changes, nil
@@ -179,33 +214,33 @@ func (r *rewrite) newChange(o *objects.Object, patch op.JSON) *change {
 	return c
 }
 
-// patchFor returns the merge patch from the data of an object to a result.
-func patchFor(data op.JSON, to result) (patch canon.Value, skip *reason) {
+// editFor returns the edit from the data of an object to a result.
+func editFor(o *objects.Object, to result) (*edit, *reason) {
 	if to.skip != nil {
-		return patch, to.skip
+		return nil, to.skip
 	}
 
-	before, f := canon.Parse(data)
+	before, f := canon.Parse(o.Data)
 	if f != nil {
-		return patch, &reason{causeNoContent, "the content cannot be read: " + f.Detail}
+		return nil, &reason{causeNoContent, "the content cannot be read: " + f.Detail}
 	}
 
 	after, f := canon.Parse(to.data)
 	if f != nil {
-		return patch, &reason{causeInvalidResult, "the result cannot be stored: " + f.Detail}
+		return nil, &reason{causeInvalidResult, "the result cannot be stored: " + f.Detail}
 	}
 
 	if after.Kind != canon.Object {
-		return patch, &reason{causeNotOneObject, "the result is not a JSON object; return the whole new data"}
+		return nil, &reason{causeNotOneObject, "the result is not a JSON object; return the whole new data"}
 	}
 
 	patch, ok := canon.MergePatch(before, after)
 	if !ok {
-		return patch, &reason{causeNullMember, "the result sets data" + newNull(before, after) + " to null, which a patch " +
+		return nil, &reason{causeNullMember, "the result sets data" + newNull(before, after) + " to null, which a patch " +
 			"cannot do; remove the field instead, or leave out the objects that lack its source"}
 	}
 
-	return patch, nil
+	return &edit{object: o, before: before, after: after, patch: patch}, nil
 }
 
 // newNull returns the path of the first member that only the second value has as null; empty if there is none.

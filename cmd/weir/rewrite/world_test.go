@@ -1,6 +1,7 @@
 package rewrite_test
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -15,6 +16,7 @@ import (
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/cmd/weir/rewrite"
+	"github.com/weir-store/weir/cmd/weir/undo"
 	"github.com/weir-store/weir/core"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
@@ -94,29 +96,44 @@ func (w *world) weir(as op.Runner, status int, args ...string) (stdout, stderr s
 
 func (w *world) weirUntil(ctx context.Context, as op.Runner, status int, args ...string) (stdout, stderr string) {
 	w.t.Helper()
+	return w.execute(ctx, as, status, append([]string{"rewrite", "note"}, args...))
+}
+
+// undo runs weir undo, which must succeed.
+func (w *world) undo(as op.Runner, args ...string) string {
+	w.t.Helper()
+	out, _ := w.execute(w.t.Context(), as, 0, append([]string{"undo", "--yes"}, args...))
+
+	return out
+}
+
+func (w *world) execute(ctx context.Context, as op.Runner, status int, args []string) (stdout, stderr string) {
+	w.t.Helper()
 	target := remote.New(core.Sets(), func(e remote.Endpoint) (op.Runner, error) {
 		return remote.Adjusting(as, func(call *op.Call) {
 			call.Token = ""
 			call.Trace.EnvironmentID = e.Branch
+			call.Trace.OrgID = cmp.Or(call.Trace.OrgID, e.Org)
 		}), nil
 	})
 
 	root := &cobra.Command{Use: "weir", SilenceErrors: true, SilenceUsage: true}
 	root.AddCommand(rewrite.Command(target))
 	target.Register(root)
+	root.AddCommand(undo.Command(target))
 	target.Timeout = time.Hour
 
 	var out, messages strings.Builder
 	root.SetOut(&out)
 	root.SetErr(&messages)
-	root.SetArgs(append([]string{"rewrite", "note", "--server", "http://node"}, args...))
+	root.SetArgs(append(args, "--server", "http://node"))
 
 	err := root.ExecuteContext(ctx)
 	if err != nil {
 		failure.Print(&messages, err)
 	}
 	if failure.Status(err) != status {
-		w.t.Fatalf("rewrite %q: status %d, want %d:\n%.2000s%s", args, failure.Status(err), status, &out, &messages)
+		w.t.Fatalf("weir %q: status %d, want %d:\n%.2000s%s", args, failure.Status(err), status, &out, &messages)
 	}
 
 	return out.String(), messages.String()

@@ -77,6 +77,10 @@ type undo struct {
 	command *cobra.Command
 	target  *remote.Target
 	runner  op.Runner
+	// trail makes the calls other than rollbacks.
+	trail op.Runner
+	// seesOtherOrgs reports that trail also returns entries that the rollback does not select.
+	seesOtherOrgs bool
 	// call is the rollback as the flags describe it, and input has its members.
 	call  *op.Call
 	input map[string]any
@@ -96,6 +100,9 @@ func (u *undo) run() error {
 	u.input = map[string]any{"content_only": false}
 	if u.call.Items != nil || json.Unmarshal(u.call.Input, &u.input) != nil {
 		return &failure.UsageError{Key: "undo", Problem: "takes one request", Fix: "use weir rollback create for a file"}
+	}
+	if err := u.connectTrail(); err != nil {
+		return err
 	}
 	r, err := u.find(ctx)
 	if err != nil {
@@ -127,6 +134,24 @@ func (u *undo) run() error {
 		text += "to repeat the changes: weir undo " + out.UndoRequestID + "\n"
 	}
 	return u.target.Report(u.command, out, text)
+}
+
+// connectTrail sets trail. With all_data, the caller need not be a member of the organization that it names.
+func (u *undo) connectTrail() error {
+	u.trail = u.runner
+	if u.input[op.AllData] != true {
+		return nil
+	}
+
+	_, endpoint, err := u.target.Connect(false)
+	if err != nil || endpoint.Org == "" {
+		return err
+	}
+
+	u.trail, err = u.target.Unrestricted(endpoint)
+	u.seesOtherOrgs = true
+
+	return err
 }
 
 // confirm shows the request, and asks whether to undo it if a user has typed the command.

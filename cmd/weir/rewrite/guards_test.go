@@ -1,0 +1,108 @@
+package rewrite_test
+
+import (
+	"testing"
+
+	"github.com/weir-store/weir/core/op"
+)
+
+func TestOneOrganizationWithoutAMembership(t *testing.T) {
+	w := newWorld(t)
+	w.counters(w.Ann, 3)
+	w.counters(w.User("zoe"), 2)
+
+	operator := w.User("operator")
+	for _, p := range []op.Permission{op.ReadData, op.WriteData} {
+		w.Call(w.Admin(), "principal.permit", `{"id":"operator","permission":%q}`, p)
+	}
+
+	for _, as := range []op.Runner{w.Admin(), operator} {
+		s := w.summary(as, 0, "--jq", increment, "--all-data", "--org", w.Org)
+		s.expect(t, 3, 0, nil)
+		w.summary(as, 0, "--jq", increment, "--all-data", "--org", w.Org, "--resume", s.RequestID).expect(t, 0, 0, nil)
+		w.summary(as, 0, "--jq", increment, "--all-data", "--resume", s.RequestID).expect(t, 2, 0, nil)
+
+		expectText(t, w.undo(as, s.RequestID, "--all-data", "--org", w.Org), "undone: 3 objects")
+		w.expectTally(map[string]int{zero: 3, one: 2})
+		w.undo(as, s.RequestID, "--all-data")
+
+		w.summary(as, 0, "--jq", increment, "--all-data", "--org", w.Org).expect(t, 3, 0, nil)
+		w.undo(as, "--all-data", "--org", w.Org)
+		w.expectTally(map[string]int{zero: 5})
+	}
+}
+
+func TestRedactedValuesAreNotExposed(t *testing.T) {
+	w := newWorld(t)
+	w.create(w.User("zoe"), `{"ssn":"078-05-1120","pin":7,"vip":true,"kin":[{"tax":"A1"}],"name":"Kim","floor":7}`)
+	hidden := `{"redactions":{"data.ssn":{},"pin":{},"data.vip":{},"data.kin[*].tax":{},"data.vault":{}}}`
+	w.rule("redaction", hidden, "object_type", "note")
+	w.rule("redaction", `{"redactions":{"data.name":{}}}`, "object_type", "other")
+	exposed := map[string]int{"exposes-redacted": 1}
+
+	const rename = `.national_id = .ssn | del(.ssn)`
+	for _, expression := range []string{
+		rename, `.copy = .ssn`, `.code = .pin`, `.code = (.pin | tostring)`, `.flag = .vip`, `.family = .kin`,
+		`.name += " " + .ssn`, `.ids = [{value: .ssn}]`, `.taxes = [.kin[].tax]`,
+	} {
+		t.Log(expression)
+		w.summary(w.Admin(), 1, "--all-data", "--jq", expression, "--dry-run").expect(t, 0, 0, exposed)
+		w.summary(w.Admin(), 1, "--all-data", "--jq", expression).expect(t, 0, 0, exposed)
+	}
+
+	w.summary(w.Admin(), 1, "--all-data", "--exec", "sed s/ssn/id/").expect(t, 0, 0, exposed)
+
+	for _, expression := range []string{
+		`.active = true | del(.vip)`, `.rank = 7`, `.level = .floor`, `.vault.ssn = .ssn`, `.title = .name`, `.pin += 1`,
+	} {
+		t.Log(expression)
+		w.summary(w.Admin(), 0, "--all-data", "--jq", expression, "--dry-run").expect(t, 1, 0, nil)
+	}
+
+	w.summary(w.Admin(), 0, "--all-data", "--jq", rename, "--dry-run", "--allow-exposure").expect(t, 1, 0, nil)
+
+	w.Call(w.Admin(), "contract.set", `{"type":"note","schema":{},"renamed":{"data.ssn":"data.national_id"}}`)
+	out, _ := w.weir(w.Admin(), 1, "--all-data", "--jq", `.nationl_id = .ssn | del(.ssn)`)
+	expectText(t, out, "data.nationl_id would show the value of data.ssn", "renamed")
+
+	if s := w.summary(w.Admin(), 0, "--all-data", "--jq", rename); s.Changed != 1 || s.Warnings != nil {
+		t.Errorf("a declared rename: got %+v, want a change without a warning", s)
+	}
+
+	w.summary(w.Admin(), 1, "--all-data", "--jq", `.copy = .national_id`).expect(t, 0, 0, exposed)
+}
+
+func TestUndeclaredMoveWarnsOnce(t *testing.T) {
+	w := newWorld(t)
+	w.create(w.Ann, `{"phone":"1"}`, `{"phone":"2"}`)
+
+	if s := w.summary(w.Ann, 0, "--jq", `.rank = 1`); s.Warnings != nil {
+		t.Errorf("a constant: got the warnings %q, want none", s.Warnings)
+	}
+
+	s := w.summary(w.Ann, 0, "--jq", `.mobile = .phone | del(.phone)`)
+	if len(s.Warnings) != 1 {
+		t.Fatalf("a rename: got the warnings %q, want one", s.Warnings)
+	}
+	expectText(t, s.Warnings[0], "copies data.phone to data.mobile, but", "renamed")
+}
+
+func TestDryRunChecksContracts(t *testing.T) {
+	w := newWorld(t)
+	w.create(w.Ann, `{"name":"a"}`)
+	w.create(w.User("zoe"), `{"name":"b"}`)
+	w.Call(w.Admin(), "contract.set",
+		`{"type":"note","schema":{"properties":{"name":{"type":"string"}}},"renamed":{"data.name":"data.title"}}`)
+	w.Call(w.Ann, "contract.set", `{"type":"note","schema":{"properties":{"n":{"type":"string"}}}}`)
+
+	for _, expression := range []string{`.name = 5`, `.title = "other"`} {
+		for _, mode := range []string{"--dry-run", "--dry-run=false"} {
+			w.summary(w.Admin(), 1, "--all-data", "--jq", expression, mode).expect(t, 0, 0, map[string]int{"validation-failed": 2})
+		}
+	}
+
+	w.summary(w.Ann, 1, "--jq", `.n = 5`, "--dry-run").expect(t, 0, 0, map[string]int{"validation-failed": 1})
+
+	_, messages := w.weir(w.Admin(), 0, "--all-data", "--jq", `.n = 5`, "--dry-run")
+	expectText(t, messages, "you cannot read the contracts of some organizations")
+}
