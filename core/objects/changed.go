@@ -56,7 +56,7 @@ func (c *Mutation) ChangedPaths(tx *op.Tx, paths []string, asNew bool) ([]string
 		was := c.parseCompared(texts[0])
 		is := c.parseCompared(texts[1])
 		named := c.parsePatch(texts[2])
-		for i, changed := range redaction.ChangedAcross(renamed, readings, was, is) {
+		for i, changed := range changedIn(renamed, readings, was, is, asNew) {
 			if changed || (hidden[i] && (c.Patch == nil || redaction.NamedAcross(renamed, readings[i], named))) {
 				indexes = binary.AppendUvarint(indexes, uint64(i))
 			}
@@ -69,6 +69,18 @@ func (c *Mutation) ChangedPaths(tx *op.Tx, paths []string, asNew bool) ([]string
 		changed, indexes = append(changed, paths[i]), indexes[size:]
 	}
 	return slices.Compact(changed), err
+}
+
+// changedIn is redaction.ChangedAcross. In a new object, null sets a renamed field as it sets any other, since it keeps
+// the default out.
+func changedIn(renamed rename.Fields, paths []datapath.Path, was, is canon.Value, asNew bool) []bool {
+	if !asNew || renamed == nil {
+		return redaction.ChangedAcross(renamed, paths, was, is)
+	}
+
+	return slicesx.Map(paths, func(path datapath.Path) bool {
+		return slices.Contains(redaction.Changed(redaction.Covered(renamed, path), was, is), true)
+	})
 }
 
 // renamedFields returns the renamed fields of the object's type, and charges their comparison at some paths.

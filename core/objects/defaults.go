@@ -1,12 +1,14 @@
 package objects
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/datapath"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/rename"
 	"github.com/weir-store/weir/core/rules/redaction"
 	"github.com/weir-store/weir/core/state"
 )
@@ -142,8 +144,8 @@ func (c *Mutation) AddDefaults(tx *op.Tx, d *Defaults) (err error) {
 	return err
 }
 
-// BeyondDefaults returns the paths in a list at which a create that omits them would store other values. A caller
-// that sends a default thus gains nothing. A path that the caller cannot read always counts.
+// BeyondDefaults returns the paths in a list whose values a create does not get by omitting them or one of their
+// parents. A caller that sends a default thus gains nothing. A path that the caller cannot read always counts.
 func (c *Mutation) BeyondDefaults(tx *op.Tx, paths []string, d *Defaults) ([]string, error) {
 	state.Charge(tx, changeWork)
 	readings, paths := readingsOf(tx, paths)
@@ -162,21 +164,13 @@ func (c *Mutation) BeyondDefaults(tx *op.Tx, paths []string, d *Defaults) ([]str
 			return nil, err
 		}
 
-		omitted := data
-		for _, path := range readings {
-			for _, covered := range redaction.Covered(renamed, path) {
-				omitted = withoutPath(omitted, covered)
-			}
-		}
-
-		expected, err := d.Fill(r, omitted)
+		counts, err := d.beyond(r, data, renamed, readings)
 		if err != nil {
 			return nil, refusal(err)
 		}
 
-		counts := make([]byte, len(readings))
-		for i, differs := range redaction.ChangedAcross(renamed, readings, expected, data) {
-			if differs || hidden[i] {
+		for i := range counts {
+			if hidden[i] {
 				counts[i] = 1
 			}
 		}
@@ -192,6 +186,48 @@ func (c *Mutation) BeyondDefaults(tx *op.Tx, paths []string, d *Defaults) ([]str
 	}
 
 	return slices.Compact(beyond), err
+}
+
+// omittedParents is the depth up to which the default of a parent counts for the paths within it.
+const omittedParents = 8
+
+// beyond returns 1 for each path whose value in some data is not a default, and 0 for the others.
+func (d *Defaults) beyond(
+	r *op.Rehearsal, data canon.Value, renamed rename.Fields, paths []datapath.Path,
+) ([]byte, error) {
+	counts := slices.Repeat([]byte{1}, len(paths))
+
+	for parent := range omittedParents + 1 { // the first round omits the paths themselves
+		omitted := data
+		hasParent := false
+		for i, path := range paths {
+			if counts[i] == 0 {
+				continue
+			}
+
+			for _, covered := range redaction.Covered(renamed, path) {
+				hasParent = hasParent || parent < len(covered)
+				omitted = withoutPath(omitted, covered[:min(cmp.Or(parent, len(covered)), len(covered))])
+			}
+		}
+
+		if !hasParent {
+			break
+		}
+
+		expected, err := d.Fill(r, omitted)
+		if err != nil {
+			return nil, err
+		}
+
+		for i, differs := range redaction.ChangedAcross(renamed, paths, expected, data) {
+			if !differs {
+				counts[i] = 0
+			}
+		}
+	}
+
+	return counts, nil
 }
 
 // withoutPath returns a value without the members at a path, which steps into lists.
