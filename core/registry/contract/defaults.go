@@ -5,10 +5,12 @@ import (
 	"strconv"
 
 	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/datapath"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rename"
+	"github.com/weir-store/weir/core/rules/redaction"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -62,43 +64,100 @@ func AddDefaults(tx *op.Tx, change *objects.Mutation) error {
 // DefaultsOf returns the defaults for the objects of a type in an organization, which may be empty; nil if there are
 // none. The cluster's defaults take precedence.
 func DefaultsOf(v state.View, typ string, org urn.ID) *objects.Defaults {
-	var schemas []Schema
+	var f filler
 	var about []string
 
 	for _, owner := range slices.Compact([]urn.ID{"", org}) {
-		if c := withDefaults(v, typ, owner); c != nil {
-			schemas = append(schemas, c.schema())
-			about = append(about, string(c.ID), strconv.FormatUint(c.Version, 10))
+		c := withDefaults(v, typ, owner)
+		if c == nil {
+			continue
+		}
+
+		f.schemas = append(f.schemas, c.schema())
+		about = append(about, string(c.ID), strconv.FormatUint(c.Version, 10))
+		if owner != "" {
+			f.hasOrg = true
+			f.cascades = cascadePaths(v, typ, org)
 		}
 	}
 
-	if schemas == nil {
+	if f.schemas == nil {
 		return nil
 	}
 
-	renamed := RenamedFields(v, typ)
-	for _, field := range renamed {
+	f.renamed = RenamedFields(v, typ)
+	for _, field := range f.renamed {
 		about = append(about, field.Key())
 	}
 
-	fill := func(r *op.Rehearsal, data canon.Value) (canon.Value, error) {
-		budget := op.Local[Budget](r)
-		budget.Turn = op.TurnOf(r.View)
+	return &objects.Defaults{About: append(about, f.cascades.Key()), Fill: f.fill}
+}
 
-		filled, f := op.UseIn[Validator](r.View).Fill(schemas, data, budget)
-		if f != nil {
-			return data, f
+// cascadePaths returns the paths that the references with on_delete cascade read.
+func cascadePaths(v state.View, typ string, org urn.ID) (paths []rename.Path) {
+	for _, d := range ReferencesOf(v, typ, org) {
+		if d.OnDelete == Cascade {
+			paths = append(append(paths, d.Names), d.Aliases...)
 		}
-
-		for _, field := range renamed {
-			filled = withOnePath(data, filled, field, 0)
-		}
-
-		return filled, nil
 	}
 
-	return &objects.Defaults{About: about, Fill: fill}
+	return paths
 }
+
+// filler adds the defaults of the contracts of a type.
+type filler struct {
+	// schemas begin with that of the cluster. hasOrg reports that the last one is an organization's.
+	schemas []Schema
+	hasOrg  bool
+	renamed rename.Fields
+	// cascades are the paths that the defaults of the organization must not set. Otherwise an admin could delete the
+	// private objects of its members, by deleting the target of a default.
+	cascades rename.Field
+}
+
+// fill is objects.Defaults.Fill.
+func (f *filler) fill(r *op.Rehearsal, data canon.Value) (canon.Value, error) {
+	settled := data // the defaults of the cluster come first, at whichever path of a field they are
+	if f.hasOrg && len(f.schemas) > 1 && (f.renamed != nil || f.cascades != nil) {
+		var err error
+		if settled, err = f.fillFrom(r, f.schemas[:1], data, data); err != nil {
+			return data, err
+		}
+	}
+
+	filled, err := f.fillFrom(r, f.schemas, data, settled)
+	if err != nil {
+		return data, err
+	}
+
+	for _, path := range f.cascades {
+		if hasValueAt(filled, path) && !hasValueAt(settled, path) {
+			return data, fault.Invalid("/data"+redaction.Pointer(datapath.Of(path...)), "is a reference with "+
+				"on_delete cascade, which a default of an organization cannot set; send it, or remove the default")
+		}
+	}
+
+	return filled, nil
+}
+
+// fillFrom returns data with the defaults of some schemas. A renamed field keeps the paths that it has in settled.
+func (f *filler) fillFrom(r *op.Rehearsal, schemas []Schema, data, settled canon.Value) (canon.Value, error) {
+	budget := op.Local[Budget](r)
+	budget.Turn = op.TurnOf(r.View)
+
+	filled, failure := op.UseIn[Validator](r.View).Fill(schemas, data, budget)
+	if failure != nil {
+		return data, failure
+	}
+
+	for _, field := range f.renamed {
+		filled = withOnePath(settled, filled, field, 0)
+	}
+
+	return filled, nil
+}
+
+func hasValueAt(v canon.Value, path rename.Path) bool { return len(rename.Field{path}.Present(v)) > 0 }
 
 // withOnePath removes the defaults that would give a renamed field a second value. If the caller has sent none, the
 // last path with a default keeps it. The paths share their first depth names, which lead to sent and filled.
