@@ -90,7 +90,7 @@ func ofConflicts(v *op.View, c *contract.Contract) []finding {
 	}
 
 	for h, data := range existingObjects(v, c) {
-		if errors := contract.Conflicts(c.RenamedFields, data, v.Mask(h.ID)); errors != nil {
+		if errors := contract.Conflicts(v, c.RenamedFields, data, v.Mask(h.ID)); errors != nil {
 			return []finding{{
 				Code: "renamed-conflict", Pointer: "/renamed",
 				Detail: fmt.Sprintf("existing objects such as %s have different values at two paths of a field", h.ID),

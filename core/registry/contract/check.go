@@ -172,7 +172,7 @@ func (c *checker) check(o *objects.Object) {
 
 	if c.renamed != nil {
 		c.budget.Spend(len(o.Data) / 8 * (4 + len(c.renamed))) // parsing again, and a walk for each field
-		errors = withConflicts(errors, c.renamed, o.Data, c.view.Mask(o.ID))
+		errors = withConflicts(c.view, errors, c.renamed, o.Data, c.view.Mask(o.ID))
 	}
 
 	if c.references {

@@ -71,7 +71,7 @@ func CheckRenamed(tx *op.Tx, change *objects.Mutation) error {
 		}
 
 		w.patch, _ = canon.Parse(canon.OrEmptyObject(text)) // the decoder has accepted it
-		if item := w.violation(data); item != nil {
+		if item := w.violation(op.TurnOf(r.View), data); item != nil {
 			return nil, op.Refusal{Fault: fault.New(fault.ValidationFailed, "%s", differentValues).At(*item)}
 		}
 
@@ -92,15 +92,16 @@ type writer struct {
 }
 
 // violation returns the error for the first conflict; nil if there is none.
-func (w *writer) violation(data canon.Value) *fault.Item {
+func (w *writer) violation(turn op.Turn, data canon.Value) *fault.Item {
 	isNamed := func(path rename.Path) bool { return redaction.Named(datapath.Of(path...), w.patch) }
 
 	for _, f := range w.renamed {
+		turn.Yield()
 		if (w.blind || w.mask.Affects(f[0])) && !slices.ContainsFunc(f, isNamed) {
 			continue // the caller has not changed it, and could not correct it
 		}
 
-		if w.blind {
+		if w.blind || w.missesPartOf(f) {
 			if item := w.blindViolation(data, f); item != nil {
 				return item
 			}
@@ -114,21 +115,27 @@ func (w *writer) violation(data canon.Value) *fault.Item {
 	return nil
 }
 
-// blindViolation returns an error if a field has several values, unless the patch has set all of them alike. Otherwise
-// a success would confirm a guess about a stored one.
+// missesPartOf reports whether the mask hides something within a field that the caller can otherwise read and change.
+func (w *writer) missesPartOf(f rename.Field) bool {
+	return w.mask.Affects(f[0]) && !w.mask.Hides(redaction.Pointer(datapath.Of(f[0]...)))
+}
+
+// blindViolation returns an error if a field has several values, unless the patch has replaced all of them alike.
+// Otherwise a success would confirm a guess about a stored one. An object in a patch is merged, and replaces nothing.
 func (w *writer) blindViolation(data canon.Value, f rename.Field) *fault.Item {
 	present := f.Present(data)
 	if len(present) < 2 {
 		return nil
 	}
 
-	if len(present.Present(w.patch)) == len(present) && w.renamed.Conflict(w.patch, f) == nil {
+	replaces := len(present.Present(w.patch)) == len(present) && w.renamed.Lookup(w.patch, f[0]).Kind != canon.Object
+	if replaces && w.renamed.Conflict(w.patch, f) == nil {
 		return nil
 	}
 
 	return &fault.Item{
 		Pointer: "/data" + redaction.Pointer(datapath.Of(present[1]...)), Code: codeRenamed,
-		Detail: fmt.Sprintf("%s and %s are one field, and you cannot read it; set one of them and remove the other",
+		Detail: fmt.Sprintf("%s and %s are one field, and you cannot read all of it; set only one of them",
 			spell(present[0]), spell(present[1])),
 	}
 }
@@ -144,8 +151,9 @@ func conflictItem(c *rename.Conflict) fault.Item {
 func spell(path rename.Path) string { return datapath.Spell(datapath.Of(path...)) }
 
 // Conflicts returns a violation for each field that has different values in some data. It skips hidden fields.
-func Conflicts(renamed rename.Fields, data canon.Value, mask *redaction.Mask) (errors []fault.Item) {
+func Conflicts(v *op.View, renamed rename.Fields, data canon.Value, mask *redaction.Mask) (errors []fault.Item) {
 	for _, f := range renamed {
+		op.TurnOf(v).Yield() // each field can walk all of the data
 		if slices.ContainsFunc(f, mask.Affects) {
 			continue
 		}
@@ -159,13 +167,15 @@ func Conflicts(renamed rename.Fields, data canon.Value, mask *redaction.Mask) (e
 }
 
 // withConflicts adds the Conflicts of some data to their violations, up to MaxErrors.
-func withConflicts(errors []fault.Item, renamed rename.Fields, data []byte, mask *redaction.Mask) []fault.Item {
+func withConflicts(
+	v *op.View, errors []fault.Item, renamed rename.Fields, data []byte, mask *redaction.Mask,
+) []fault.Item {
 	if renamed == nil {
 		return errors
 	}
 
 	parsed, _ := canon.Parse(data) // invalid data have a violation already
-	errors = append(errors, Conflicts(renamed, parsed, mask)...)
+	errors = append(errors, Conflicts(v, renamed, parsed, mask)...)
 
 	return errors[:min(len(errors), MaxErrors)]
 }

@@ -131,6 +131,6 @@ var Validate = op.NewQuery(Ops, op.Spec[ValidateInput, Validation]{
 	if f != nil {
 		return Validation{}, f
 	}
-	errors = withConflicts(errors, renamed, in.Data, nil)
+	errors = withConflicts(v, errors, renamed, in.Data, nil)
 	return Validation{Valid: len(errors) == 0, Errors: shown(errors)}, nil
 })
