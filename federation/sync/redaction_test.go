@@ -182,3 +182,21 @@ func TestCostlyRedactionRulesShortenABatch(t *testing.T) {
 	}
 	s.want(last, `{"n":1}`)
 }
+
+func TestRenameRedactsTheCopiesOfAPartner(t *testing.T) {
+	t.Parallel()
+	s := newSending(t)
+	admin := s.Store.Admin()
+	s.Store.Call(admin, "rule.create", `{"name":"r","rule_type":"redaction","effect":"deny",
+		"conditions":{"redactions":{"iban":{"strategy":"omit"}}},
+		"targets":[{"target_type":"object_type","target_id":"invoice"}]}`)
+	id := s.Share("invoice", `{"account":"planted","n":1}`)
+	s.want(id, `{"account":"planted","n":1}`)
+
+	s.Store.Call(admin, "contract.set", `{"type":"invoice","schema":{},"renamed":{"data.iban":"data.account"}}`)
+	s.Store.Call(admin, "contract.set", `{"type":"invoice","schema":{"type":"object"}}`)
+	s.want(id, `{"n":1}`)
+
+	s.Store.Call(admin, "contract.set", `{"type":"invoice","schema":{},"renamed":{}}`)
+	s.want(id, `{"account":"planted","n":1}`)
+}

@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/connector/wire"
 	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/registry/contract"
 	"github.com/weir-store/weir/core/rules"
 	"github.com/weir-store/weir/core/secrets"
 	"github.com/weir-store/weir/core/secrets/leak"
@@ -112,6 +113,7 @@ func (p *pass) look(sequence uint64, entry []byte) {
 	if entity == op.EntityObject && (action == "create" || action == "read") || chain.Text(entry, "outcome") != chain.OK {
 		return // a new object is not shared yet
 	}
+
 	target := urn.ID(chain.Text(entry, "target_id"))
 	switch entity {
 	case op.EntityObject:
@@ -141,6 +143,8 @@ func (p *pass) look(sequence uint64, entry []byte) {
 				return slices.ContainsFunc(bindings, func(b *rules.Binding) bool { return exchange.Concerns(p.view, c, b) })
 			})
 		}
+	case contract.Entity:
+		p.followRenames(sequence, entry, target)
 	case secrets.Entity:
 		if action == leak.ActionDismiss { // the object may have been held back
 			for f := range leak.Dismissed(p.view, target, timestamp(entry)) {
@@ -152,6 +156,20 @@ func (p *pass) look(sequence uint64, entry []byte) {
 			p.notice(action, target)
 		}
 	}
+}
+
+// followRenames requests comparisons if an entry has changed the paths that the redactions of a type cover.
+func (p *pass) followRenames(sequence uint64, entry []byte, contractID urn.ID) {
+	typ := contract.RenamedSince(p.view, contractID, timestamp(entry))
+	if typ == "" || !rules.Redacts(p.view) {
+		return
+	}
+
+	p.compare(sequence, entry, func(c *connector.Row) bool {
+		terms := c.Terms(p.view)
+		_, sent := terms.Send.Find(typ)
+		return sent
+	})
 }
 
 // compare requests a comparison for the connectors whose selection an entry can change without naming the objects.

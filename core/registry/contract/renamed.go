@@ -12,6 +12,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rename"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
 )
 
 // The limits of renamed. A path has as many names as in a filter.
@@ -209,4 +210,20 @@ func (c *Contract) keepRenamed(restored *Content) error {
 	}
 
 	return nil
+}
+
+// RenamedSince returns the type of a contract if a version from a time on has changed its entries; otherwise "".
+func RenamedSince(v state.View, id urn.ID, since state.Time) string {
+	c, ok := Find(v, id)
+	for ok && c.UpdatedAt >= since {
+		var previous *Contract
+		previous, ok = FindVersion(v, id, c.Version-1)
+		if !maps.Equal(c.Renamed, state.OrZero(previous, ok).Renamed) {
+			return c.Type
+		}
+
+		c = previous
+	}
+
+	return ""
 }
