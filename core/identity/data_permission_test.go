@@ -49,3 +49,13 @@ func TestOnlyDevelopmentStartsWithDataPermissions(t *testing.T) {
 		t.Errorf("in development, root has %v, want both", got)
 	}
 }
+
+func TestDataPermissionsStayOutOfTheLogOfEarlierLevels(t *testing.T) {
+	t.Parallel()
+	s := testkit.At(t, feature.AllData.Level()-1)
+	user := s.User("usr_01890a5d0c1e7000a0000000000000b1")
+
+	s.Refused(fault.FeatureLevel, s.Admin(), "principal.forbid", `{"id":"root","permission":"data.read"}`)
+	s.Refused(fault.FeatureLevel, user, "principal.permit", `{"id":"root","permission":"data.write"}`)
+	s.Refused(fault.FeatureLevel, user, "role.create", `{"name":"r","permissions":["ops.read","data.read"]}`)
+}

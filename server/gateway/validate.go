@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"context"
+	"slices"
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
@@ -218,10 +219,37 @@ func (v *validator) operation(ctx context.Context, call *op.Call, caller *op.Cal
 	if err != nil {
 		return err
 	}
+	if err := v.checkPermissions(ctx, o, logged); err != nil {
+		return err
+	}
 	c.ops[i], c.inputs[i], c.logged[i], c.prepared[i], c.oneTime[i] = o, sent, logged, prepared, oneTime
 	if newest := o.Input.Newest(logged); newest != nil {
 		return v.available.checkLevel(ctx, newest.Name+" of "+o.Name, newest.Since)
 	}
+	return nil
+}
+
+// checkPermissions keeps the name of a permission out of the log while a node may not know it. That node would refuse
+// the input, while the others record a denial or store a result. Released permissions are left to the handlers.
+func (v *validator) checkPermissions(ctx context.Context, o *op.Operation, logged canon.Value) error {
+	for _, f := range o.Input.Fields {
+		if !slices.Contains(f.Enum, string(op.ReadData)) {
+			continue
+		}
+
+		value, _ := logged.Get(f.Name)
+		for _, name := range append([]canon.Value{value}, value.Elems...) {
+			p := op.Permission(name.Text)
+			if !slices.Contains(f.Enum, name.Text) || !feature.AllData.EnabledAt(p.Since()) {
+				continue
+			}
+
+			if err := v.available.checkLevel(ctx, "the permission "+name.Text, p.Since()); err != nil {
+				return err
+			}
+		}
+	}
+
 	return nil
 }
 
