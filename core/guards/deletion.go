@@ -159,11 +159,10 @@ func ignoredReferrer(v *op.View, target *objects.Header) (referrer urn.ID, fix s
 // searchReferrer returns a referrer from the caller's list of objects, which also has the values without a link.
 func (r *restriction) searchReferrer(v *op.View, target urn.ID) urn.ID {
 	in := objects.ListInput{Type: r.contract.Type, Paging: op.Paging{Limit: reportedDeletions}}
-	refersAt := func(path string) string { return fmt.Sprintf("%s = '%s'", path, target) }
-	in.Filter = strings.Join(slicesx.Map(r.Paths(), refersAt), " OR ")
-	for _, names := range r.Aliases {
-		in.Filter += fmt.Sprintf(" OR %s = '%s'", append(search.Path{search.Data}, names...), target)
+	refersAt := func(names []string) string {
+		return fmt.Sprintf("%s = '%s'", append(search.Path{search.Data}, names...), target)
 	}
+	in.Filter = strings.Join(slicesx.Map(append([][]string{r.Names}, r.Aliases...), refersAt), " OR ")
 
 	if !op.Authorize(objects.List.Operation, *v, in).Allowed {
 		return ""
