@@ -53,6 +53,16 @@ func (c *Constraint) valuesIn(renamed rename.Fields, data canon.Value) (b []byte
 	return b
 }
 
+// presentValues is valuesIn for data that lack some of the values.
+func (c *Constraint) presentValues(renamed rename.Fields, data canon.Value) (b []byte) {
+	for i := range c.Members {
+		one := Constraint{Members: c.Members[i : i+1], IgnoreCase: c.IgnoreCase}
+		b = strconv.AppendQuote(b, string(one.valuesIn(renamed, data)))
+	}
+
+	return b
+}
+
 // digest returns the digest of content in the range of an object. It must not run when the log is applied.
 func (c *Constraint) digest(v *op.View, h *objects.Header, content op.JSON) (digest, error) {
 	d, err := c.valuesDigest(v.Sealer, c.values(v.Now, content))

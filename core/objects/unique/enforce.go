@@ -163,10 +163,16 @@ func Holder(tx *op.Tx, name, typ string, org, creator urn.ID, data op.Text) (urn
 }
 
 // Values returns an encoding of the values by which Holder finds an object; nil without the constraint or one of the values.
+// If a default can fill an absent value, it encodes the others.
 func Values(v state.View, name, typ string, org urn.ID, data canon.Value) []byte {
 	for _, c := range applying(v, typ, org) {
 		if c.Name == name && c.Status == Active {
-			return c.valuesIn(contract.RenamedFields(v, typ), data)
+			renamed := contract.RenamedFields(v, typ)
+			if all := c.valuesIn(renamed, data); all != nil || !contract.HasDefaults(v, typ, org) {
+				return all
+			}
+
+			return c.presentValues(renamed, data)
 		}
 	}
 	return nil
