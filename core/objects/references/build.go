@@ -30,6 +30,8 @@ type Build struct {
 	Position string `cbor:"9,keyasint,omitempty"`
 	// Removals counts the writes that may have removed a value which the build had yet to reach.
 	Removals uint64 `cbor:"10,keyasint,omitempty"`
+	// Retries counts the outdated steps at this position.
+	Retries uint64 `cbor:"21,keyasint,omitempty"`
 	// Aliases are the other paths that the field had when the build began.
 	Aliases rename.Field `cbor:"20,keyasint,omitempty"`
 	Counters
@@ -157,7 +159,6 @@ func isBuilding(v state.View, d *contract.Declared) bool {
 }
 
 // noteRemovals outdates the step that the leader may be planning, if a change can have removed a value without a link.
-// An object has a finite number of such values, so objects that change all the time cannot keep a build from ending.
 func (x *comparison) noteRemovals(tx *op.Tx, d *contract.Declared, diff *difference, linked []urn.ID) {
 	if !d.CoversExisting() || x.change.Before == nil {
 		return

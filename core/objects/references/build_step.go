@@ -68,27 +68,38 @@ func (b *Build) declaration(v state.View) (d *contract.Declared, version uint64)
 	return new(c.Declare(v, c.References[at])), c.Version
 }
 
+// maxRetries is the number of outdated steps after which the build of the cluster skips the objects that keep changing.
+// Otherwise one tenant could keep it from reaching the objects of the others.
+const maxRetries = 100
+
 // advance links the objects of a step. If a write may have removed a planned value, it keeps the position, so that the
 // leader plans the remaining objects again.
 func (b *Build) advance(tx *op.Tx, d *contract.Declared, in *BuildInput) {
-	outdated := false
+	var outdated []urn.ID
 	for _, item := range in.Items {
 		state.Charge(tx, state.RecordWork)
 		h, ok := objects.Find(tx, item.ID)
 		switch {
 		case !ok || !takesPart(h) || h.ErasedAt != 0:
 		case h.Version != item.Version && b.Removals != in.Removals:
-			outdated = true
+			outdated = append(outdated, h.ID)
 		default:
 			addLinks(tx, h, d, item.Targets)
 		}
 	}
 
-	if outdated {
+	if outdated != nil && (b.OrgID != "" || b.Retries < maxRetries) {
+		b.Retries++
+		builds.Put(tx.Tx, b)
+
 		return
 	}
 
+	skipped := slices.DeleteFunc(outdated, func(id urn.ID) bool { return slices.Contains(in.Samples, id) })
 	b.add(in.Counters)
+	b.add(Counters{Dangling: uint64(len(skipped)), Samples: skipped})
+	b.Retries = 0
+
 	if in.Unreadable {
 		b.Cause = contract.CauseUnreadable // the other objects still get their links
 	}

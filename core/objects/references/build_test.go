@@ -73,3 +73,27 @@ func TestChangesBetweenThePlanAndItsStep(t *testing.T) {
 		})
 	}
 }
+
+func TestOneUserCannotStallTheBuildOfTheCluster(t *testing.T) {
+	t.Parallel()
+	s := story.New(t, testkit.New(t))
+	s.Play(`una object.create {"type":"note","data":{}} note=id
+		una object.create {"type":"comment","data":{"on":"$note"}} busy=id
+		una object.create {"type":"comment","data":{}} other=id
+		una rule.create {"name":"r","rule_type":"access","effect":"deny",` +
+		`"conditions":{"action":"read"},"object_id":"$other"} rule=id
+		una rule.bind {"id":"$rule","target_type":"object","target_id":"$other"}
+		root contract.set {"type":"comment","schema":{},"references":[` +
+		`{"path":"data.on","type":"note","on_delete":"restrict","existing":true}]}`)
+
+	for range 101 {
+		step := plan(t, s)
+		s.Play(`una object.patch {"id":"$busy","patch":{"text":"a"}}
+			una object.patch {"id":"$other","patch":{"on":"$note"}}
+			una object.patch {"id":"$other","patch":{"on":null}}
+			root contract.get {"type":"comment"} -> references.0.build.status=building`)
+		testkit.Do(t, s.Solo.Gateway.System(), references.BuildStep.Call, step)
+	}
+
+	s.Play(`root contract.get {"type":"comment"} -> references.0.build.status=ready references.0.build.dangling=1`)
+}
