@@ -28,6 +28,14 @@ const exactFunctions = `
 	def _minus_assign(l; r): r as $r | l |= _minus(.; $r);
 	def _times_assign(l; r): r as $r | l |= _times(.; $r);
 	def _over_assign(l; r): r as $r | l |= _over(.; $r);
+	def _inexact_add: add;
+	def _float_floor: floor; def _float_ceil: ceil; def _float_round: round; def _float_trunc: trunc;
+	def add: [.[]] | if all(type == "number") then reduce .[] as $n (null; _plus(.; $n)) else _inexact_add end;
+	def add(f): [f] | add;
+	def floor: _exact_integer("floor") // _float_floor;
+	def ceil: _exact_integer("ceil") // _float_ceil;
+	def round: _exact_integer("round") // _float_round;
+	def trunc: _exact_integer("trunc") // _float_trunc;
 	.`
 
 var exactOperators = map[gojq.Operator]string{
@@ -62,6 +70,7 @@ func keepDigits(query *gojq.Query) []gojq.CompilerOption {
 
 	return []gojq.CompilerOption{
 		gojq.WithFunction("_exact_number", 0, 0, func(v any, _ []any) any { return exactNumber(v) }),
+		gojq.WithFunction("_exact_integer", 1, 1, func(v any, args []any) any { return rounded(args[0], v) }),
 		gojq.WithFunction("_literal", 1, 1, func(_ any, args []any) any { return exactNumber(args[0]) }),
 		gojq.WithFunction("_exact", 3, 3, func(_ any, args []any) any { return exact(args[0].(string), args[1], args[2]) }),
 	}
@@ -99,6 +108,14 @@ func exactNumber(v any) any {
 func exact(operator string, left, right any) any {
 	l := rational(left)
 	r := rational(right)
+	if operator == "+" && left == nil && r != nil { // null, such as an absent field, is the neutral element
+		return right
+	}
+
+	if operator == "+" && right == nil && l != nil {
+		return left
+	}
+
 	if l == nil || r == nil {
 		return nil
 	}
@@ -123,6 +140,25 @@ func exact(operator string, left, right any) any {
 	}
 
 	return json.Number(l.FloatString(decimals))
+}
+
+// rounded returns the result of floor, ceil, round or trunc; nil unless the value is an exact number.
+func rounded(function, v any) any {
+	n := rational(v)
+	if n == nil {
+		return nil
+	}
+
+	if function == "round" {
+		n.Add(n, big.NewRat(int64(n.Sign()), 2))
+	}
+
+	whole, rest := new(big.Int).QuoRem(n.Num(), n.Denom(), new(big.Int))
+	if (function == "floor" && rest.Sign() < 0) || (function == "ceil" && rest.Sign() > 0) {
+		whole.Add(whole, big.NewInt(int64(rest.Sign())))
+	}
+
+	return json.Number(whole.String())
 }
 
 // rational returns a new copy of a number, or nil for a float and for all other values.
