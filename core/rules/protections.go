@@ -96,7 +96,7 @@ func (b *body) checkExemptScope(tx *op.Tx, previous urn.ID) *fault.Fault {
 	if scope == "" || scope == previous {
 		return nil
 	}
-	if tx.Decide("read", op.Read, op.Scope(scope)).Allowed {
+	if tx.Decide("read", op.Read, op.Scope(scope)).Allowed || tenancy.ManagesKeyOf(tx.View(), scope) {
 		if _, exists := tenancy.Find(tx, scope); exists {
 			return nil
 		}

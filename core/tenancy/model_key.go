@@ -78,7 +78,7 @@ func orModelManager[In any](action string, need op.Level, scope func(in In) urn.
 
 // decideForManager returns nil unless the caller manages the key of a scope, and lacks only the level for an action.
 func decideForManager(v *op.View, action string, need op.Level, scope urn.ID) *op.Decision {
-	if !managesKeyOf(v, scope) {
+	if !ManagesKeyOf(v, scope) {
 		return nil
 	}
 
@@ -96,7 +96,7 @@ func decideForManager(v *op.View, action string, need op.Level, scope urn.ID) *o
 // namesSuccessor reports whether a cluster administrator adds the owner of a scope with a key whose owners were all
 // erased. A suspended owner can return, so it still counts.
 func namesSuccessor(v *op.View, in AddInput) bool {
-	if in.Role != Owner || !managesKeyOf(v, in.ID) {
+	if in.Role != Owner || !ManagesKeyOf(v, in.ID) {
 		return false
 	}
 
@@ -114,7 +114,8 @@ func decideSuccession(v *op.View, in AddInput) *op.Decision {
 	return decideForManager(v, actionMembership, op.Admin, in.ID)
 }
 
-func managesKeyOf(v *op.View, scope urn.ID) bool {
+// ManagesKeyOf reports whether the scope has a key, and the caller is a cluster administrator that manages it.
+func ManagesKeyOf(v *op.View, scope urn.ID) bool {
 	return modelkey.IsManager(v) && state.OrZero(Find(v.Now, scope)).ModelKey != ""
 }
 
@@ -137,10 +138,11 @@ func (f *Filter) publicRead() op.PublicRead {
 }
 
 // keyed returns the scopes that match a filter with a model_key, as far as the caller can see them. Only cluster
-// administrators can add to their number.
+// administrators can add to their number. They get all, since they must find a scope that a rule of its model hides.
 func (f *Filter) keyed(v *op.View) (all []*Header) {
+	seesAll := modelkey.IsManager(v) && !f.Accepted
 	for h := range byModelKey.Scan(v, modelkey.Range(modelKeySpace, f.ModelKey)) {
-		if !f.shows(v, h.ID) {
+		if !seesAll && !f.shows(v, h.ID) {
 			if v.PublicIn == "" || !readsPublicly(v, h) {
 				continue
 			}

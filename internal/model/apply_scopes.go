@@ -2,7 +2,6 @@ package model
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/rules"
@@ -67,44 +66,48 @@ func (a applier) publish(c *Change) error {
 	return err
 }
 
-// changeScope updates a scope. A rule of the application can deny that, as each one against write in the scope does. It
-// is then unbound and bound again in one batch with the update, so that no other call finds the scope without it.
+// changeScope updates a scope. The application's rules can deny that, as each one against write in the scope does. They
+// are then unbound and bound again in one batch with the update, so that no other call finds the scope without them.
 func (a applier) changeScope(input object) (object, error) {
 	output, err := a.call(tenancy.Update.Operation, input)
-	steps := []step{{tenancy.Update.Operation, input}}
-
-	var passed []string
-	for rule := a.ownDenier(err); rule != "" && !slices.Contains(passed, rule); rule = a.ownDenier(err) {
-		passed = append(passed, rule)
-		binding := object{"id": rule, "target_type": rules.TargetScope, "target_id": input["id"]}
-		steps = slices.Concat([]step{{rules.Unbind.Operation, binding}}, steps, []step{{rules.Bind.Operation, binding}})
-
-		var outputs []any
-		if outputs, err = a.batch(steps); err == nil {
-			output = asObject(outputs[len(passed)])
-		}
+	if !hasCode(err, fault.PermissionDenied) && !hasCode(err, fault.NotFound) {
+		return output, err
 	}
 
-	return output, err
+	bindings, err := a.ownBindings(input["id"])
+	if err != nil {
+		return nil, err
+	}
+
+	var unbind, bind []step
+	for _, binding := range bindings {
+		unbind = append(unbind, step{rules.Unbind.Operation, binding})
+		bind = append(bind, step{rules.Bind.Operation, binding})
+	}
+
+	outputs, err := a.batch(slices.Concat(unbind, []step{{tenancy.Update.Operation, input}}, bind))
+	if err != nil {
+		return nil, err
+	}
+
+	return asObject(outputs[len(unbind)]), nil
 }
 
-// ownDenier returns the ID of the application's rule that has caused an error, or an empty text.
-func (a applier) ownDenier(err error) string {
-	f, ok := fault.Of(err)
-	if !ok {
-		return ""
+// ownBindings returns the inputs that bind the application's access rules to a scope, for those that are bound to it.
+func (a applier) ownBindings(scope any) (inputs []object, _ error) {
+	target := object{"target_type": rules.TargetScope, "target_id": scope}
+	bindings, err := a.list(rules.TargetBindings.Operation, target)
+	if err != nil {
+		return nil, err
 	}
 
-	for _, m := range f.Members {
-		if m.Name != "denied_by" {
-			continue
-		}
-
-		rule, _ := a.call(rules.Get.Operation, object{"id": m.Value}) // the caller returns the denial instead
-		if strings.HasPrefix(asText(rule["model_key"]), a.App+"/") {
-			return asText(rule["id"])
+	own, err := a.list(rules.List.Operation, object{"model_key": a.App + "/"})
+	for _, rule := range own {
+		isBound := slices.ContainsFunc(bindings, func(b object) bool { return b["rule_id"] == rule["id"] })
+		if isBound && typeOfRule(asObject(rule["conditions"])) == "access" {
+			inputs = append(inputs, merged(target, object{"id": rule["id"]}))
 		}
 	}
 
-	return ""
+	return inputs, err
 }

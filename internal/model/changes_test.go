@@ -51,6 +51,25 @@ func TestRulesOfTheModelDoNotStopItsScopes(t *testing.T) {
 	w.expectChanges(next, prune, "drift rule own")
 }
 
+func TestRulesOfTheModelDoNotHideItsScopes(t *testing.T) {
+	t.Parallel()
+
+	const text = "app: a\nscopes: {staff: {public: users}, vault: {}}\n" +
+		"rules: {closed: {scopes: [staff, vault], action: read, unless_member_of: staff}}"
+
+	w := newWorld(t)
+	w.apply(edited(t, text, ", unless_member_of: staff", ""), plain)
+	w.apply(text, plain)
+
+	ann := w.as("ann")
+	ann.expectChanges(text, prune)
+
+	next := edited(t, text, "vault: {}", "vault: {name: Vault}", "closed: {", "closed: {description: New, ",
+		"rules: {", "rules: {more: {scopes: [staff], action: delete, unless_member_of: vault}, ")
+	ann.apply(next, plain)
+	ann.expectChanges(next, prune)
+}
+
 func TestNarrowerReadersComeFirst(t *testing.T) {
 	t.Parallel()
 
@@ -232,8 +251,9 @@ func TestPulledFileIsValidOrHasFindings(t *testing.T) {
 	w.expectChanges(text, prune)
 
 	w.do("contract.set", `{"type":"note","schema":{"properties":{"a":{"maxLenght":1}}}}`)
+	w.do("unique.create", `{"type":"vote","name":"up.next","paths":["data.idea"],"per":"creator"}`)
 	_, findings := w.pull("a")
-	testkit.Contains(t, findings.Error(), "check refuses", "maxLength")
+	testkit.Contains(t, findings.Error(), "check refuses", "maxLength", "lacks the unique vote/up.next")
 }
 
 func TestValuesOfAnotherKindHaveALine(t *testing.T) {

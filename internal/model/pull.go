@@ -108,7 +108,14 @@ func newPuller(s session, app string, chosen map[string]string) (*puller, error)
 
 	p := &puller{session: s, store: store, records: records{}, chosen: chosen}
 	for _, r := range store.records.sorted() {
-		if p.belongs(r) && r.kind != ruleKind {
+		switch {
+		case !p.belongs(r) || r.kind == ruleKind:
+		case r.kind == uniqueKind && strings.HasSuffix(r.name, nextSuffix):
+			p.findings = append(p.findings, Problem{
+				Code: "not-in-file", Detail: fmt.Sprintf("the file lacks the %s, whose name is reserved", r.identity),
+				Fix: "complete the apply that has left it, or create it under another name",
+			})
+		default:
 			p.records[r.identity] = r
 		}
 	}
@@ -157,8 +164,7 @@ func (p *puller) belongs(r *record) bool {
 		typ, _ := r.split()
 		c := p.store.records[identity{contractKind, typ}]
 
-		return r.status != unique.Failed && !strings.HasSuffix(r.name, nextSuffix) &&
-			(c == nil || c.status == archived || p.belongs(c))
+		return r.status != unique.Failed && (c == nil || c.status == archived || p.belongs(c))
 	}
 
 	return r.status != archived && (r.app == "" || p.store.owns(r))
