@@ -9,6 +9,7 @@ import (
 
 	"github.com/weir-store/weir/client"
 	"github.com/weir-store/weir/cmd/weir/remote"
+	"github.com/weir-store/weir/core/datapath"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/registry/contract"
@@ -122,8 +123,11 @@ func (g *guards) validate(ctx context.Context, e *edit) (*reason, error) {
 		return reasonOf(f), nil
 	}
 
-	if conflicts := contract.Conflicts(g.renamed, e.after, nil); len(conflicts) > 0 {
-		return &reason{string(fault.ValidationFailed), conflicts[0].Pointer + " " + conflicts[0].Detail}, nil
+	for _, field := range g.renamed {
+		if g.renamed.Conflict(e.after, field) != nil {
+			detail := datapath.Spell(datapath.Of(field[0]...)) + " is renamed, and its paths would have different values"
+			return &reason{string(fault.ValidationFailed), detail}, nil
+		}
 	}
 
 	g.report.warn(warning)

@@ -162,6 +162,8 @@ func (s *suspect) isCoincidence(trial result) bool {
 }
 
 func (s *suspect) exposure() *reason {
-	return &reason{causeExposure, fmt.Sprintf("%s would show the value of %s, which %s hides; check the new path, and add "+
-		"the two to renamed in the contract, or use --allow-exposure", s.to, s.from, s.lost)}
+	const format = "%s would show the value of %s, which %s hides; check the new path, and add the two to renamed in " +
+		"the contract, or use --allow-exposure"
+
+	return &reason{causeExposure, fmt.Sprintf(format, s.to, s.from, s.lost)}
 }

@@ -27,8 +27,9 @@ type redaction struct {
 
 func (g *guards) loadRedactions(ctx context.Context) error {
 	full := op.Paging{Limit: op.MaxLimit}
+	in := rules.ListInput{Type: rules.TypeRedaction, Paging: full}
 
-	for rule, err := range client.Pages(ctx, g.runner, rules.List, rules.ListInput{Type: rules.TypeRedaction, Paging: full}) {
+	for rule, err := range client.Pages(ctx, g.runner, rules.List, in) {
 		if err != nil {
 			return err
 		}
