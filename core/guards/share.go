@@ -104,7 +104,7 @@ func mayExamineMerge(call op.Applied) bool {
 }
 
 func mayExamineRollback(call op.Applied) bool {
-	return mayRestoreShare(call) || mayRollBackTarget(call)
+	return mayRestoreShare(call) || mayRollBackTarget(call) || mayRestoreInvalid(call)
 }
 
 func ofProject(v *op.View, _ tenancy.ProjectInput, out tenancy.Projection) []finding {
@@ -179,8 +179,8 @@ func ofEnvironment(v *op.View, in environments.CreateInput, out environments.Env
 	return ofShares(v, out.ScopeID, "/object_ids", in.ObjectIDs...)
 }
 
-func ofRollback[In any](v *op.View, _ In, out temporal.Outcome) []finding {
-	return append(ofRestoredShares(v, out), ofRolledBackTargets(v, out)...)
+func ofRollback[In any](v *op.View, in In, out temporal.Outcome) []finding {
+	return slices.Concat(ofRestoredShares(v, out), ofRolledBackTargets(v, out), ofRestoredData(v, in, out))
 }
 
 // ofRestoredShares examines the shares that are active after a rollback. Only the owner of an object can restore its

@@ -87,6 +87,16 @@ func TestUndeclaredMoveWarnsOnce(t *testing.T) {
 	expectText(t, s.Warnings[0], "copies data.phone to data.mobile, but", "renamed")
 }
 
+func TestUndoWarnsOfTheContract(t *testing.T) {
+	w := newWorld(t)
+	w.counters(w.Ann, 2)
+	s := w.summary(w.Admin(), 0, "--all-data", "--jq", `.plan = "free"`)
+	w.Call(w.Admin(), "contract.set", `{"type":"note","schema":{"required":["plan"]}}`)
+
+	out := w.undo(w.Admin(), s.RequestID, "--all-data")
+	expectText(t, out, "warning: restored objects", "weir contract check note --all-data")
+}
+
 func TestDryRunChecksContracts(t *testing.T) {
 	w := newWorld(t)
 	w.create(w.Ann, `{"name":"a"}`)
@@ -95,9 +105,10 @@ func TestDryRunChecksContracts(t *testing.T) {
 		`{"type":"note","schema":{"properties":{"name":{"type":"string"}}},"renamed":{"data.name":"data.title"}}`)
 	w.Call(w.Ann, "contract.set", `{"type":"note","schema":{"properties":{"n":{"type":"string"}}}}`)
 
+	both := map[string]int{"validation-failed": 2}
 	for _, expression := range []string{`.name = 5`, `.title = "other"`} {
 		for _, mode := range []string{"--dry-run", "--dry-run=false"} {
-			w.summary(w.Admin(), 1, "--all-data", "--jq", expression, mode).expect(t, 0, 0, map[string]int{"validation-failed": 2})
+			w.summary(w.Admin(), 1, "--all-data", "--jq", expression, mode).expect(t, 0, 0, both)
 		}
 	}
 
