@@ -108,7 +108,7 @@ func (in request) find(v *op.View) (*Selection, error) {
 
 	s.walk(at.before, func(e *chain.Entry) bool {
 		s.add(e)
-		return s.count < maxSelected
+		return s.count < in.lookahead()
 	})
 
 	return s.next(at), nil

@@ -216,19 +216,12 @@ func TestAllDataIsUndoneInSteps(t *testing.T) {
 	t.Parallel()
 	s := testkit.New(t)
 	permitAllData(t, s)
-	createCards(t, s, 24)
+	createCards(t, s, 48)
 
-	for ids := range slices.Chunk(listAllCards(t, s, ""), 100) {
-		call := &op.Call{Op: op.Batch, RequestID: "migration"}
-		for _, id := range ids {
-			input := fmt.Appendf(nil, `{"id":%q,"patch":{"n":2},"all_data":true}`, id)
-			call.Items = append(call.Items, op.Item{Op: objects.Patch.Name, Input: input})
-		}
-
-		if _, err := s.Admin().Run(t.Context(), call); err != nil {
-			t.Fatalf("a batch of patches with all_data: %v", err)
-		}
-	}
+	// The two changes of the first card are further apart than a step reads.
+	cards := listAllCards(t, s, "")
+	migrateCards(t, s, "migration", 2, cards)
+	migrateCards(t, s, "migration", 3, cards[:1])
 
 	in := temporal.CreateInput{RequestID: "migration", AllData: true}
 	for more := true; more; {
@@ -237,8 +230,8 @@ func TestAllDataIsUndoneInSteps(t *testing.T) {
 		in.Cursor = out.NextCursor
 	}
 
-	if got := len(listAllCards(t, s, "data.n = 1")); got != 600 {
-		t.Errorf("after the undo, %d cards have their first data, want 600", got)
+	if got := len(listAllCards(t, s, "data.n = 1")); got != 1200 {
+		t.Errorf("after the undo, %d cards have their first data, want 1200", got)
 	}
 }
 
