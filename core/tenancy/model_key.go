@@ -93,25 +93,38 @@ func decideForManager(v *op.View, action string, need op.Level, scope urn.ID) *o
 	return &op.Decision{Allowed: true, Visible: true, Level: need, ByPermission: true}
 }
 
-// namesSuccessor reports whether a cluster administrator adds the owner of a scope with a key whose owners were all
-// erased. A suspended owner can return, so it still counts.
+// namesSuccessor reports whether a cluster administrator adds the owner of a scope that needs one.
 func namesSuccessor(v *op.View, in AddInput) bool {
-	if in.Role != Owner || !ManagesKeyOf(v, in.ID) {
+	return in.Role == Owner && needsSuccessor(v, in.ID)
+}
+
+// needsSuccessor reports whether the caller manages the key of a scope whose owners were all erased. A suspended owner
+// can return, so it still counts.
+func needsSuccessor(v *op.View, scope urn.ID) bool {
+	if !ManagesKeyOf(v, scope) {
 		return false
 	}
 
-	return !state.Any(Owners(v.Now, in.ID), func(m *Membership) bool {
+	return !state.Any(Owners(v.Now, scope), func(m *Membership) bool {
 		state.Charge(v.Now, 2*state.RecordWork)
 		return state.OrZero(identity.Find(v.Now, m.PrincipalID)).Lifecycle != identity.Archived
 	})
 }
 
+var ownerFirst = fault.Reason("model-key-owner-first",
+	"the scope has no owner left; first add yourself or another principal with the role owner, which can add members")
+
 func decideSuccession(v *op.View, in AddInput) *op.Decision {
-	if !namesSuccessor(v, in) {
+	if !needsSuccessor(v, in.ID) {
 		return nil
 	}
 
-	return decideForManager(v, actionMembership, op.Admin, in.ID)
+	d := decideForManager(v, actionMembership, op.Admin, in.ID)
+	if d != nil && d.Allowed && in.Role != Owner {
+		return &op.Decision{Visible: true, Refusal: fault.New(fault.PermissionDenied, "%s", ownerFirst)}
+	}
+
+	return d
 }
 
 // ManagesKeyOf reports whether the scope has a key, and the caller is a cluster administrator that manages it.
