@@ -283,6 +283,7 @@ func TestGuardsAndQueriesCountTheirMemory(t *testing.T) {
 			w.do(`root contract.set {"type":"series","schema":{"properties":{"zz":{"items":{"type":"integer"}}}}}`)
 			w.do(`root unique.create {"type":"series","name":"name","paths":["data.name"],"per":"organization"}`)
 			w.buildConstraints()
+			w.permitAllData()
 			w.must(withDenseArrays(parse(`alice object.create {"type":"series","data":{"name":"a"}} series=id`), 120_000))
 			w.do(`alice object.create {"type":"values","data":{"v":%s}}`, listOf(distinct, "%d"))
 
@@ -292,15 +293,25 @@ func TestGuardsAndQueriesCountTheirMemory(t *testing.T) {
 				`alice object.list {"type":"series","filter":"data.zz = 0","order":"data.name"}`,
 				`alice object.render {"type":"series","format":"csv","columns":"data.zz.a,data.zz.b,data.zz.c,data.zz.d"}`,
 				`alice contract.check {"type":"series"}`,
+				`root object.get {"id":"$series","all_data":true}`,
+				`root object.count {"type":"values","group_by":"data.v","all_data":true}`,
+				`root object.list {"type":"series","filter":"data.zz = 0","order":"data.name","all_data":true}`,
+				`root object.export {"type":"series","all_data":true}`,
+				`root object.render {"type":"series","format":"csv","columns":"data.zz.a,data.zz.b","all_data":true}`,
+				`root contract.check {"type":"series","all_data":true}`,
 			}
 			for _, line := range queries {
 				w.do("%s", line) // the cache of queries has its own limit
 			}
 
+			w.doAs("migration", `root object.patch {"id":"$series","patch":{"m":1},"all_data":true}`)
 			probe.useGateway()
 			for _, line := range append(queries,
 				`alice object.patch {"id":"$series","patch":{"name":"b"}}`,
 				`alice object.modify {"id":"$series","if":"data.zz = 0","insert":{"data.zz":[1]}}`,
+				`root object.patch {"id":"$series","patch":{"name":"c"},"all_data":true}`,
+				`root object.modify {"id":"$series","if":"data.zz = 0","insert":{"data.zz":[2]},"all_data":true}`,
+				`root rollback.create {"request_id":"migration","mode":"overwrite","all_data":true}`,
 				`alice rollback.create {"target":"$series","at":"1"}`,
 			) {
 				if err := probe.check(parse(line)); err != nil {

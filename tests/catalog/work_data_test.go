@@ -80,8 +80,17 @@ var workOfData = workTable{
 		{name: "large and redacted", sparse: true, grow: importIntoRedacted},
 		{name: "taken", sparse: true, grow: importTaken},
 	},
-	"object.modify":         {{name: "list", sparse: true, grow: modifyLargestList}, {name: "paths", sparse: true, grow: modifyManyPaths}},
-	"object.patch":          {{name: "content", sparse: true, grow: patchLargest}, {name: "replacements", sparse: true, grow: patchWithLongReplacements}, {name: "protected paths", sparse: true, grow: patchUnderProtections}},
+	"object.modify": {
+		{name: "list", sparse: true, grow: modifyLargestList},
+		{name: "paths", sparse: true, grow: modifyManyPaths},
+		{name: "all data", grow: modifyLargestOfAnother},
+	},
+	"object.patch": {
+		{name: "content", sparse: true, grow: patchLargest},
+		{name: "replacements", sparse: true, grow: patchWithLongReplacements},
+		{name: "protected paths", sparse: true, grow: patchUnderProtections},
+		{name: "all data", grow: patchLargestOfAnother},
+	},
 	"object.purge":          {{name: "holds", sparse: true, grow: func(w *workStore) { w.placeHolds() }}},
 	"object.restore":        nil,
 	"object.set_tier":       {{name: "versions", sparse: true, grow: func(w *workStore) { w.repeat(manyItems, `alice object.update {"id":"$note","data":{"n":#}}`) }}},
@@ -111,6 +120,7 @@ var workOfData = workTable{
 	"rollback.create": {
 		{name: "merge", sparse: true, grow: rollBackMerge},
 		{name: "objects", sparse: true, grow: rollBackMostObjects},
+		{name: "all data", sparse: true, grow: rollBackMostOfAnother},
 		{name: "entries", sparse: true, grow: rollBackMostEntries},
 		{name: "cascade", sparse: true, grow: rollBackCascade},
 		{name: "referrers", sparse: true, grow: restoreMostReferrers},
