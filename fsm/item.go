@@ -22,6 +22,7 @@ import (
 func (e *execution) runItems() error {
 	e.outcome.Outputs = make([][]byte, 0, len(e.command.Items))
 	e.references = op.Resolver{}
+
 	for i := range e.command.Items {
 		err := e.runCharged(i)
 		if e.tx.Masks.Exceeded() {

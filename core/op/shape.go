@@ -376,6 +376,7 @@ func (f *Field) options(tag string) {
 			set(f)
 			continue
 		}
+
 		switch word {
 		case "compared":
 			f.Compared, f.Names = true, value

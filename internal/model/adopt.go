@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/identity/role"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules"
 	"github.com/weir-store/weir/core/tenancy"
@@ -14,7 +15,8 @@ import (
 )
 
 // Adopt gives keys of an application to scopes and rules. Each is named by its ID, or as NAME=ID. It skips those that
-// have a key of the application, and changes nothing if one cannot be part of the model.
+// have a key of the application, and changes nothing if one cannot be part of the model. It also claims the contracts
+// and roles that belong to no application, as an apply of the pulled file would.
 func Adopt(ctx context.Context, runner op.Runner, app string, named []string) error {
 	chosen, problems := parseAdopted(named)
 	if problems != nil {
@@ -64,7 +66,25 @@ func Adopt(ctx context.Context, runner op.Runner, app string, named []string) er
 		}
 	}
 
+	for _, r := range p.records.sorted(contractKind, roleKind) {
+		if err := w.claim(r); err != nil {
+			return err
+		}
+	}
+
 	return nil
+}
+
+// claim gives the key of the application to a contract or a role that has none.
+func (w *writer) claim(r *record) error {
+	switch {
+	case !r.needsKey():
+		return nil
+	case r.kind == contractKind:
+		return w.setContract(r, contractInput(r.fields))
+	default:
+		return w.update(role.Update.Operation, r, w.key(r.identity))
+	}
 }
 
 // parseAdopted returns the chosen names by ID. A name is empty if none is chosen.

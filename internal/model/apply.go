@@ -77,6 +77,10 @@ func (p *Plan) Apply(ctx context.Context, run Run) error {
 	}
 
 	after, err := readStore(s, p.App, true)
+	if err == nil {
+		err = p.recountMisfits(s)
+	}
+
 	if err != nil {
 		return fmt.Errorf("the model is applied, but its findings could not be read: %w", err)
 	}
@@ -93,9 +97,9 @@ func (p *Plan) changesOf(k *kind, actions ...string) []*Change {
 	})
 }
 
-// each returns a phase that calls write for each record of a kind that is created or updated.
+// each returns a phase that calls write for each record of a kind that is created, updated or claimed.
 func (a applier) each(k *kind, write func(*Change) error) func() error {
-	return func() error { return a.forEach(a.changesOf(k, Create, Update), write) }
+	return func() error { return a.forEach(a.changesOf(k, Create, Update, Claim), write) }
 }
 
 func (a applier) forEach(changes []*Change, write func(*Change) error) error {

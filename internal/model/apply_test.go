@@ -330,3 +330,23 @@ func TestPullAndAdoptAModelThatWasMadeByHand(t *testing.T) {
 		t.Errorf("the key board/staff is on %s, want %s", got, staff)
 	}
 }
+
+func TestFirstApplyClaimsEqualRecords(t *testing.T) {
+	t.Parallel()
+
+	w := newWorld(t)
+	w.do("contract.set", `{"type":"note","schema":{}}`)
+	w.do("role.create", `{"name":"desk","permissions":[]}`)
+
+	const text = "app: crm\ntypes: {note: {}}\nroles: {desk: {permissions: []}}\n"
+	if plan := w.diff(text, plain); plan.Differs || !plan.Writes() {
+		t.Errorf("the diff has differs %t and writes %t, want only writes", plan.Differs, plan.Writes())
+	}
+
+	w.apply(text, plain)
+	w.expectChanges(text, prune)
+	testkit.Contains(t, fmt.Sprint(w.tryApply(edited(t, text, "crm", "crn"), plain)), "contract note", "role desk")
+
+	_, findings := w.pull("crn")
+	testkit.Contains(t, findings.Error(), "write crm")
+}

@@ -16,7 +16,8 @@ import (
 func (w *world) interrupt(text string, options model.Options, n int) bool {
 	w.t.Helper()
 	runner := watched{w.admin, func(*op.Call) error {
-		if n--; n == 0 {
+		n--
+		if n == 0 {
 			return errInterrupted
 		}
 
@@ -248,7 +249,7 @@ func TestPulledFileIsValidOrHasFindings(t *testing.T) {
 	w := newWorld(t)
 	w.do("contract.set", `{"type":"vote","schema":{},"references":[{"path":"data.idea","type":"idea"}]}`)
 	text, _ := w.pull("a")
-	w.expectChanges(text, prune)
+	w.expectChanges(text, prune, "claim contract vote")
 
 	w.do("contract.set", `{"type":"note","schema":{"properties":{"a":{"maxLenght":1}}}}`)
 	w.do("unique.create", `{"type":"vote","name":"up.next","paths":["data.idea"],"per":"creator"}`)

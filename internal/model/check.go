@@ -22,7 +22,7 @@ import (
 // Model is a valid model.
 type Model struct {
 	App string
-	// Warnings are the findings of its guards, with Source.Lenient.
+	// Warnings are likely mistakes. With Source.Lenient, they include the findings of its guards.
 	Warnings Problems
 
 	file *file
@@ -68,6 +68,8 @@ func Load(ctx context.Context, source Source) (*Model, error) {
 	if m.Warnings != nil && !source.Lenient {
 		return nil, m.Warnings
 	}
+
+	m.Warnings = append(m.Warnings, f.warnings...).sorted()
 
 	return m, nil
 }

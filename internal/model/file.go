@@ -34,6 +34,8 @@ type file struct {
 	records records
 	// places has the place of each record, and of its fields that are not directly below it.
 	places map[identity]map[string]place
+	// warnings are likely mistakes that even a strict check accepts.
+	warnings Problems
 	// types are the names in the section types.
 	types []string
 	// constrained are those that have the member unique.
@@ -398,6 +400,9 @@ func (r *reader) expand(at node, text string) string {
 		value, ok := r.getenv(name)
 		if !ok {
 			r.report(at, "the environment variable "+name+" is not set", "set it, or write $${ for the text itself")
+		} else if value == "" {
+			empty := at.problem("variable-empty", "the environment variable "+name+" is empty", "check its value")
+			r.warnings = append(r.warnings, empty)
 		}
 
 		return value

@@ -60,11 +60,33 @@ func (p *Plan) countMisfits(s session) error {
 			continue
 		}
 
-		if p.options.AllowMisfits || c.to["mode"] != contract.ModeEnforce {
+		isHarmless := c.Misfits.Count == 0 && c.onlyExtends()
+		if p.options.AllowMisfits || c.to["mode"] != contract.ModeEnforce || isHarmless {
 			p.Findings = append(p.Findings, problem)
 		} else {
 			problem.Fix += ", or pass --allow-misfits"
 			p.Errors = append(p.Errors, problem)
+		}
+	}
+
+	return nil
+}
+
+// recountMisfits warns of the objects that were written between the check of a schema and its change.
+func (p *Plan) recountMisfits(s session) error {
+	for _, c := range p.changesOf(contractKind, Create, Update) {
+		if c.Misfits == nil || !c.Misfits.Checked || c.Misfits.Count > 0 {
+			continue
+		}
+
+		if err := p.checkObjects(s, c); err != nil {
+			return err
+		}
+
+		if n := c.Misfits.Count; n > 0 {
+			p.Findings = append(p.Findings, p.model.file.locate(c.identity, "").problem("objects-invalid",
+				fmt.Sprintf("%d objects of the type %s were written after the check, and do not fit", n, c.Name),
+				"list them with weir contract check --all-data"))
 		}
 	}
 

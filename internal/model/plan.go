@@ -25,6 +25,8 @@ const (
 	Remove = "remove"
 	// Drift is a further guard that the application does not own.
 	Drift = "drift"
+	// Claim gives the key of the application to a contract or a role that matches the model. It is not a difference.
+	Claim = "claim"
 )
 
 // Change is a difference between a model and a cluster.
@@ -95,7 +97,7 @@ func (m *Model) Diff(ctx context.Context, runner op.Runner, options Options) (*P
 	}
 
 	p.findRoom()
-	p.Differs = len(p.Changes) > 0
+	p.Differs = slices.ContainsFunc(p.Changes, func(c *Change) bool { return c.Action != Claim })
 
 	return p, p.countMisfits(s)
 }
@@ -184,12 +186,19 @@ func (p *Plan) compare(wanted, r *record) {
 	kept := withParts(id.kind, to, from)
 	if !equal(from, kept) {
 		p.add(Update, id, r, from, kept)
+	} else if r.needsKey() {
+		p.add(Claim, id, r, from, from)
 	}
 
 	if !equal(kept, to) {
 		p.add(Remove, id, r, kept, to)
 		p.checkFurtherTargets(id, from, to)
 	}
+}
+
+// needsKey reports whether a record is found by its name, and no application has marked it as its own.
+func (r *record) needsKey() bool {
+	return r.app == "" && (r.kind == contractKind || r.kind == roleKind)
 }
 
 // checkOwner refuses a record that another application has marked. A unique constraint has the mark of its contract.

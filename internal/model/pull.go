@@ -60,6 +60,13 @@ func Pull(ctx context.Context, runner op.Runner, app string) (*Pulled, error) {
 		return nil, err
 	}
 
+	if apps := p.store.apps; len(apps) > 0 && !slices.Contains(apps, p.store.app) {
+		p.findings = append(p.findings, Problem{
+			Code: "app-unknown", Detail: "the cluster has no application " + p.store.app,
+			Fix: suggestion(p.store.app, apps) + ", unless it is a new one",
+		})
+	}
+
 	if len(p.unkeyed) > 0 {
 		command := "weir model pull --app " + p.store.app + " --adopt"
 		for _, r := range p.unkeyed {

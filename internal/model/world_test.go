@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -171,7 +172,8 @@ func (w *world) expectChanges(text string, options model.Options, want ...string
 		return heading
 	})
 
-	if strings.Join(got, "; ") != strings.Join(want, "; ") || plan.Differs != (len(want) > 0) {
+	differs := slices.ContainsFunc(want, func(heading string) bool { return !strings.HasPrefix(heading, model.Claim) })
+	if !slices.Equal(got, want) || plan.Differs != differs {
 		w.t.Errorf("the diff has the changes %q and differs %t, want %q", got, plan.Differs, want)
 	}
 

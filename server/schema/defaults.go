@@ -36,8 +36,8 @@ type defaults struct {
 	all []*template
 }
 
-// compileDefaults links the templates of the compiled subschemas. It spends no steps, since the steps of a released edition
-// never change. Its work is linear in the size of the schema, which is paid for.
+// compileDefaults links the templates of the compiled subschemas. It spends no steps, since the steps of a released
+// edition never change. Its work is linear in the size of the schema, which is paid for.
 func (c *compiler) compileDefaults(root *node) (d defaults) {
 	templates := map[*node]*template{}
 	var pending []*node

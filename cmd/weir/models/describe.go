@@ -12,14 +12,12 @@ import (
 // maxValue is the number of characters of a value that a table shows.
 const maxValue = 160
 
-var marks = map[string]string{model.Create: "+", model.Update: "~", model.Remove: "-", model.Drift: "!"}
+var marks = map[string]string{
+	model.Create: "+", model.Update: "~", model.Remove: "-", model.Drift: "!", model.Claim: "=",
+}
 
 // describe returns a plan for people. Unless whole is set, it shortens long values.
 func describe(plan *model.Plan, whole bool) string {
-	if !plan.Differs {
-		return "The cluster matches the model " + plan.App + ".\n"
-	}
-
 	var text strings.Builder
 	line := func(format string, args ...any) { text.WriteString(output.Clean(fmt.Sprintf(format, args...)) + "\n") }
 
@@ -38,6 +36,10 @@ func describe(plan *model.Plan, whole bool) string {
 		}
 	}
 
+	if !plan.Differs {
+		return text.String() + "The cluster matches the model " + plan.App + ".\n"
+	}
+
 	return text.String() + "\n" + summary(plan) + "\n"
 }
 
@@ -45,6 +47,10 @@ func heading(c *model.Change) string {
 	text := strings.TrimSpace(marks[c.Action] + " " + c.Kind + " " + c.Name)
 	if c.Action == model.Drift {
 		text += " (drift: not in the file)"
+	}
+
+	if c.Action == model.Claim {
+		text += " (becomes part of this model)"
 	}
 
 	if c.WidensAccess {
