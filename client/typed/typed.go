@@ -80,23 +80,36 @@ func (o Objects[D, C, U, P]) Create(ctx context.Context, data C, in objects.Crea
 
 // Get calls object.get. An object of another type is not found.
 func (o Objects[D, C, U, P]) Get(ctx context.Context, in objects.GetInput) (Object[D], error) {
+	return o.result(o.find(ctx, in))
+}
+
+// find reads an object without decoding it, so that a write can mend one that does not fit.
+func (o Objects[D, C, U, P]) find(ctx context.Context, in objects.GetInput) (objects.Object, error) {
 	found, err := objects.Get.Call(ctx, o.runner, in)
 	if err == nil && found.Type != o.name {
 		err = fault.New(fault.NotFound, "the object is not of the type %s", o.name)
 	}
-	return o.result(found, err)
+	return found, err
 }
 
-// Update calls object.update.
+// Update calls object.update, after a Get that checks the type.
 func (o Objects[D, C, U, P]) Update(ctx context.Context, data U, in objects.UpdateInput) (_ Object[D], err error) {
+	if _, err := o.find(ctx, objects.GetInput{ID: in.ID}); err != nil {
+		return Object[D]{}, err
+	}
+
 	if in.Data, err = json.Marshal(data); err != nil {
 		return Object[D]{}, err
 	}
 	return o.result(objects.Update.Call(ctx, o.runner, in))
 }
 
-// Patch calls object.patch.
+// Patch calls object.patch, after a Get that checks the type.
 func (o Objects[D, C, U, P]) Patch(ctx context.Context, patch P, in objects.PatchInput) (_ Object[D], err error) {
+	if _, err := o.find(ctx, objects.GetInput{ID: in.ID, AllData: in.AllData}); err != nil {
+		return Object[D]{}, err
+	}
+
 	if in.Patch, err = json.Marshal(patch); err != nil {
 		return Object[D]{}, err
 	}

@@ -34,6 +34,11 @@ expect(expanded.included?.[acme.id]?.data.name, "Acme");
 for await (const item of pages((cursor) => db.company.list({ cursor }))) expect<string>(item.data.name, "Acme");
 expect((await db.contact.count()).count, 1);
 expect(await db.contact.get(acme.id).catch((error: unknown) => error instanceof Problem && error.code), "not-found");
+const codeOf = (error: unknown) => error instanceof Problem && error.code;
+const other = await db.tree.create({ data: { value: 1 } });
+expect(await db.company.patch(other.id, { patch: { name: "X" } }).catch(codeOf), "not-found");
+expect(await db.company.update(other.id, { data: { name: "X" } }).catch(codeOf), "not-found");
+expect((await db.tree.get(other.id)).version, 1);
 
 expect((await db.contact.create({ data: { name: "Ben", email: "ben@example.com", salary: 1 } })).data.plan, "free");
 

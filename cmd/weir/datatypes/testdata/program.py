@@ -51,6 +51,15 @@ try:
 except weir.Problem as problem:
     assert problem.code == "not-found"
 
+other = db.tree.create(data={"value": 1})["id"]
+for verb, arguments in ("patch", {"patch": {"name": "X"}}), ("update", {"data": {"name": "X"}}):
+    try:
+        getattr(db.company, verb)(other, **arguments)
+        raise AssertionError("a tree was written as a company")
+    except weir.Problem as problem:
+        assert problem.code == "not-found"
+assert db.tree.get(other)["version"] == 1
+
 tree = db.tree.create(data={"value": 1, "flag": True, "children": [{"value": 2, "next": None}]})
 assert tree["data"]["children"][0]["value"] == 2
 odd = db.x2_awkward_names.create(data={"class": "a", "2fa": True, "": "b", "same": {"kind": "b", "value": 1}, "pair": ["a", 1]})

@@ -72,6 +72,10 @@ func main() {
 	expect(found && *company.Data.Employees == 3, true)
 	_, err = contacts.Get(ctx, objects.GetInput{ID: acme.ID})
 	expect(fault.Is(err, fault.NotFound), true)
+	_, err = contacts.Patch(ctx, crm.ContactPatch{}, objects.PatchInput{ID: acme.ID})
+	expect(fault.Is(err, fault.NotFound), true)
+	_, err = contacts.Update(ctx, crm.ContactUpdate{}, objects.UpdateInput{ID: acme.ID})
+	expect(fault.Is(err, fault.NotFound), true)
 
 	// An object that does not fit leaves the others readable.
 	huge := untyped("company", `{"name":"Huge","employees":1e30}`)

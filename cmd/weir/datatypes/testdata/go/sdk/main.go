@@ -57,4 +57,8 @@ func main() {
 	var problem *weir.Problem
 	_, err = contacts.Get(ctx, weir.ObjectGetInput{ID: acme.ID})
 	expect(errors.As(err, &problem) && problem.Code == "not-found", true)
+	_, err = contacts.Patch(ctx, crm.ContactPatch{}, weir.ObjectPatchInput{ID: acme.ID})
+	expect(errors.As(err, &problem) && problem.Code == "not-found", true)
+	_, err = contacts.Update(ctx, crm.ContactUpdate{}, weir.ObjectUpdateInput{ID: acme.ID})
+	expect(errors.As(err, &problem) && problem.Code == "not-found", true)
 }
