@@ -51,7 +51,7 @@ func (in *CreateInput) prepareAllData(v *op.View) (err error) {
 	return err
 }
 
-// lookahead returns the number of selected entries that a step reads, to find all those of its entities. Each step
+// lookahead returns the number of selected entries that a step reads, to group them by entity. Each step
 // reads them again. A migration changes each of very many objects once, so it would read each entry 20 times in vain.
 func (in *CreateInput) lookahead() int {
 	if in.AllData && in.RequestID != "" {

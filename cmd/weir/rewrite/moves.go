@@ -82,8 +82,8 @@ func (m *moves) warning() string {
 		"follow, including those that you cannot see; for a rename, add the paths to renamed in the contract"
 }
 
-// checkMoves skips the edits that expose a redacted value, and notes other moves for the warning. It tells a move from
-// a coincidence by a trial: the transform runs again with another value at the source.
+// checkMoves skips the edits that expose a redacted value, and notes other moves for the warning. A trial separates a
+// move from a coincidence: the transform runs again with another value at the source.
 func (r *rewrite) checkMoves(ctx context.Context, edits []*edit) error {
 	var all []*suspect
 	for _, e := range edits {

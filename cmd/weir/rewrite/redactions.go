@@ -107,7 +107,7 @@ func (g *guards) hiding(o *objects.Object, path rename.Path) (found []*redaction
 	return found
 }
 
-// lostRule returns one of the redactions of a source that has no equivalent among those of a target; empty if all do.
+// lostRule returns a redaction that hides a source and not its target; empty if the target is hidden as well.
 func lostRule(source, target []*redaction) urn.ID {
 	if slices.ContainsFunc(target, func(x *redaction) bool { return x.onType }) {
 		return ""

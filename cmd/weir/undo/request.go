@@ -43,10 +43,12 @@ func (u *undo) find(ctx context.Context) (*request, error) {
 	if id, named := u.input["request_id"].(string); named {
 		return u.load(ctx, catalog, id)
 	}
+
 	me, err := identity.Me.Call(ctx, u.trail, identity.MeInput{})
 	if err != nil {
 		return nil, err
 	}
+
 	passed := map[string]bool{}
 	for e, err := range client.Pages(ctx, u.trail, audit.Entries, newestChanges(audit.Filter{ActorID: me.ID})) {
 		if err != nil {
@@ -67,6 +69,7 @@ func (u *undo) find(ctx context.Context) (*request, error) {
 		}
 		passed[e.RequestID] = true
 	}
+
 	return nil, fault.New(fault.NotFound, "none of your requests has changes to undo; for the requests of an agent, use weir agent undo")
 }
 
@@ -89,18 +92,22 @@ func (u *undo) load(ctx context.Context, c *op.Catalog, id string) (*request, er
 	if err := u.preview(ctx, r); err != nil {
 		return nil, err
 	}
+
 	page, err := audit.Entries.Call(ctx, u.trail, newestChanges(audit.Filter{RequestID: id}))
 	if err != nil && !fault.Is(err, fault.PermissionDenied) {
 		return nil, err
 	}
+
 	r.changes = page.Items
 	if u.seesOtherOrgs {
 		selected := slices.Concat(r.preview.WouldRollback, r.preview.WouldSkip, r.preview.WouldDeny)
 		r.changes = slices.DeleteFunc(r.changes, func(e audit.Entry) bool { return !slices.Contains(selected, e.ID) })
 	}
+
 	if r.inEffect() || len(r.changes) == 0 || slices.ContainsFunc(r.changes, func(e audit.Entry) bool { return isReversible(c, &e) }) {
 		return r, nil
 	}
+
 	newest := &r.changes[0]
 	why := cmp.Or(r.reasons()[string(newest.ID)], newest.Operation+" cannot be rolled back")
 	return nil, fault.New(fault.RollbackFailed, "the request %s cannot be undone: %s; to undo an earlier one, name its ID", id, why)

@@ -101,16 +101,20 @@ func (u *undo) run() error {
 	if u.call.Items != nil || json.Unmarshal(u.call.Input, &u.input) != nil {
 		return &failure.UsageError{Key: "undo", Problem: "takes one request", Fix: "use weir rollback create for a file"}
 	}
+
 	if err := u.connectTrail(); err != nil {
 		return err
 	}
+
 	r, err := u.find(ctx)
 	if err != nil {
 		return err
 	}
+
 	if u.input["dry_run"] == true {
 		return u.target.Report(u.command, result{RequestID: r.id, Outcome: r.preview}, r.describe()+Summary(r.preview))
 	}
+
 	if u.input["partial"] != true {
 		if err := r.checkSteps(); err != nil {
 			return err
@@ -119,15 +123,18 @@ func (u *undo) run() error {
 	if err := u.confirm(r); err != nil {
 		return err
 	}
+
 	input := u.inputFor(r.id)
 	if r.oneStep { // the call then fails if it would do anything else than the preview
 		input["ranges"] = r.preview.Ranges
 	}
+
 	out := result{RequestID: r.id}
 	out.Outcome, err = rollBack(ctx, u.allSteps(), *u.call, input)
 	if err != nil {
 		return r.explain(err)
 	}
+
 	text := Summary(out.Outcome)
 	if len(out.RolledBack) > 0 {
 		out.UndoRequestID = u.call.RequestID
