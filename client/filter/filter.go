@@ -80,11 +80,12 @@ func Like(template string, texts ...string) Part {
 
 // Path returns the path of a field of the data: Path("address", "zip code").
 func Path(names ...string) Part {
-	path := "data"
+	steps := []string{"data"}
 	for _, name := range names {
-		path += ".`" + strings.ReplaceAll(name, "`", "``") + "`"
+		steps = append(steps, "`"+strings.ReplaceAll(name, "`", "``")+"`")
 	}
-	return Part{text: path}
+
+	return Part{text: strings.Join(steps, ".")}
 }
 
 // split returns the texts between the question marks that are not in quotes, and whether all quotes are closed.

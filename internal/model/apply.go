@@ -27,7 +27,7 @@ type StepError struct {
 	Err   error
 }
 
-func (e *StepError) Error() string { return e.Place.Error() + ": " + e.Err.Error() }
+func (e *StepError) Error() string { return e.Place.String() + ": " + e.Err.Error() }
 
 // Unwrap returns the cause.
 func (e *StepError) Unwrap() error { return e.Err }
@@ -39,7 +39,9 @@ func (m *Model) Apply(ctx context.Context, run Run) (*Plan, error) {
 		return nil, err
 	}
 
-	return p, p.Apply(ctx, run)
+	err = p.Apply(ctx, run)
+
+	return p, err
 }
 
 // applier makes the changes of a plan.

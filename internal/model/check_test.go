@@ -61,7 +61,7 @@ func TestMistakesHaveTheirLineAndFix(t *testing.T) {
 
 			_, err := tryLoad(t, edited(t, crm, c.from, c.to))
 			problems, _ := errors.AsType[model.Problems](err)
-			if len(problems) == 0 || problems[0].Line != c.line || !strings.Contains(problems[0].Error(), c.want) {
+			if len(problems) == 0 || problems[0].Line != c.line || !strings.Contains(problems[0].String(), c.want) {
 				t.Errorf("Load returned %v, want line %d with %q", err, c.line, c.want)
 			}
 		})

@@ -98,8 +98,9 @@ func (m *Model) Diff(ctx context.Context, runner op.Runner, options Options) (*P
 
 	p.findRoom()
 	p.Differs = slices.ContainsFunc(p.Changes, func(c *Change) bool { return c.Action != Claim })
+	err = p.countMisfits(s)
 
-	return p, p.countMisfits(s)
+	return p, err
 }
 
 // Writes reports whether an apply would change the cluster.

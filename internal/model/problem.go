@@ -28,7 +28,7 @@ const codeInvalid = string(fault.ValidationFailed)
 // codeTypeUnknown is the code of the finding for a misspelt type.
 const codeTypeUnknown = "type-unknown"
 
-func (p Problem) Error() string {
+func (p Problem) String() string {
 	text := p.Detail
 	if p.Line > 0 {
 		text = fmt.Sprintf("line %d: %s", p.Line, text)
@@ -51,7 +51,7 @@ type Problems []Problem //nolint:errname // it is also the list of warnings
 func (all Problems) Error() string {
 	var lines []string
 	for _, p := range all {
-		lines = append(lines, p.Error())
+		lines = append(lines, p.String())
 	}
 
 	return strings.Join(lines, "\n")

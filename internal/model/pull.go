@@ -17,6 +17,7 @@ import (
 	principals "github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects/unique"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
@@ -68,10 +69,8 @@ func Pull(ctx context.Context, runner op.Runner, app string) (*Pulled, error) {
 	}
 
 	if len(p.unkeyed) > 0 {
-		command := "weir model pull --app " + p.store.app + " --adopt"
-		for _, r := range p.unkeyed {
-			command += " " + r.id
-		}
+		ids := slicesx.Map(p.unkeyed, func(r *record) string { return r.id })
+		command := "weir model pull --app " + p.store.app + " --adopt " + strings.Join(ids, " ")
 
 		p.findings = append(p.findings, Problem{
 			Code:   "keys-missing",
@@ -81,8 +80,9 @@ func Pull(ctx context.Context, runner op.Runner, app string) (*Pulled, error) {
 	}
 
 	pulled := &Pulled{Findings: p.findings, content: fileOf(p.store.app, p.records, p.bareTargets())}
+	err = pulled.check(ctx)
 
-	return pulled, pulled.check(ctx)
+	return pulled, err
 }
 
 // check adds the problems that Load finds in the file. A cluster accepts guards with findings, and some names that a

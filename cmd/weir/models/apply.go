@@ -73,7 +73,7 @@ func newDiff(target *remote.Target) *cobra.Command {
 
 		warn(c, plan.Findings)
 		for _, problem := range plan.Errors {
-			c.PrintErrln("apply would refuse:", output.Clean(problem.Error()))
+			c.PrintErrln("apply would refuse:", output.Clean(problem.String()))
 		}
 
 		if plan.Differs {
@@ -195,7 +195,7 @@ func explainApply(c *cobra.Command, err error, requestID string) error {
 	}
 
 	c.PrintErrf("stopped at %s\nThe changes before it are in effect. Run the command again to complete them.\n",
-		output.Clean(step.Place.Error()))
+		output.Clean(step.Place.String()))
 
 	return &failure.CallError{Err: step.Err, RequestID: requestID}
 }

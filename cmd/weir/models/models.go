@@ -55,7 +55,7 @@ func explain(err error, status int) error {
 
 	var all []error
 	for _, p := range problems {
-		all = append(all, errors.New(output.Clean(p.Error())))
+		all = append(all, errors.New(output.Clean(p.String())))
 	}
 
 	return &failure.ExitError{Status: status, Err: errors.Join(all...)}
@@ -64,7 +64,7 @@ func explain(err error, status int) error {
 // warn prints findings.
 func warn(c *cobra.Command, findings model.Problems) {
 	for _, p := range findings {
-		c.PrintErrln("warning:", output.Clean(p.Error()))
+		c.PrintErrln("warning:", output.Clean(p.String()))
 	}
 }
 

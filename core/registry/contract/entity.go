@@ -51,7 +51,7 @@ func revert(tx *op.Tx, now, was *Contract) error {
 
 	switch {
 	case reflect.DeepEqual(content, now.Content):
-		return keepsEntries
+		return errKeepsEntries
 	case now.OrgID != "" && tenancy.CheckAllOpen(tx, now.OrgID) != nil:
 		return fault.New(fault.PreconditionFailed, "%s", notOpen)
 	case content.Status == Active && now.Status != Active && isFull(tx, now.OrgID):

@@ -185,7 +185,7 @@ func LostEntries(stored map[string]string, others rename.Fields) (lost map[strin
 }
 
 var (
-	keepsEntries = op.NothingToRevert(fault.Reason("contract-keeps-renamed",
+	errKeepsEntries = op.NothingToRevert(fault.Reason("contract-keeps-renamed",
 		"a rollback keeps the entries of renamed, and nothing else differs; remove them with contract.set"))
 	entriesConflict = fault.Reason("contract-renamed-conflict",
 		"the earlier entries of renamed do not fit the current ones, which a rollback keeps; use contract.set")
