@@ -110,7 +110,7 @@ func TestResume(t *testing.T) {
 	}}
 	out, messages := w.weirUntil(ctx, interrupted, 1, args...)
 	first := w.parse(out)
-	first.expect(t, 100, 0, nil)
+	first.expect(t, 20, 0, nil)
 	expectText(t, messages, "request "+first.RequestID, "not complete", "interrupted")
 
 	args = append(args, "--resume", first.RequestID)
@@ -122,7 +122,7 @@ func TestResume(t *testing.T) {
 	w.weir(w.Ann, 2, args...)
 
 	s := w.summary(w.Admin(), 0, args...)
-	if s.RequestID != first.RequestID || s.ChangedEarlier < 200 || s.Changed+s.ChangedEarlier != 450 {
+	if s.RequestID != first.RequestID || s.ChangedEarlier < 40 || s.Changed+s.ChangedEarlier != 450 {
 		t.Errorf("the last run has %+v, want 450 objects under the request %s", s, first.RequestID)
 	}
 	w.expectTally(map[string]int{one: 450})
@@ -130,7 +130,7 @@ func TestResume(t *testing.T) {
 
 // A batch of the interrupted run takes effect while the resumed one is at work.
 func TestResumeMeetsALateBatch(t *testing.T) {
-	for _, lateBatch := range []int{0, 4} {
+	for _, lateBatch := range []int{0, 24} {
 		w := newWorld(t)
 		w.counters(w.Ann, 500)
 		args := []string{"--jq", increment, "--parallel", "1"}
@@ -150,7 +150,7 @@ func TestResumeMeetsALateBatch(t *testing.T) {
 			return run()
 		}}, 0, append(args, "--resume", id)...)
 
-		testkit.EqualText(t, fmt.Sprint(s.Changed, s.ChangedEarlier), "400 100")
+		testkit.EqualText(t, fmt.Sprint(s.Changed, s.ChangedEarlier), "480 20")
 		w.expectTally(map[string]int{one: 500})
 	}
 }

@@ -11,10 +11,12 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/transport/wire"
+	"github.com/weir-store/weir/core/urn"
 )
 
 const (
+	// batchSize keeps a batch below the 5 ms from which the leader throttles it while other tenants write.
+	batchSize = 20
 	// batchBytes and batchNames keep a batch within the limits of a request. itemNames are those around each patch.
 	batchBytes = 512 << 10
 	batchNames = canon.MaxKeys - 10
@@ -26,7 +28,7 @@ const (
 // write sends changes until each has a result or is deferred. A batch is atomic, so after a refusal it sends the
 // changes before the refused one, and then lets the batches grow again.
 func (r *rewrite) write(ctx context.Context, changes []*change) error {
-	for limit := wire.MaxBatch; len(changes) > 0; {
+	for limit := batchSize; len(changes) > 0; {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
@@ -35,7 +37,7 @@ func (r *rewrite) write(ctx context.Context, changes []*change) error {
 		batch, changes = r.nextBatch(changes, limit)
 		err := r.send(ctx, batch)
 		if err == nil {
-			limit = min(2*limit, wire.MaxBatch)
+			limit = min(2*limit, batchSize)
 			continue
 		}
 
@@ -58,7 +60,9 @@ func (r *rewrite) write(ctx context.Context, changes []*change) error {
 				limit = len(batch) / 2
 			}
 			err = r.refused(ctx, batch[index], f)
+			refused := batch[index]
 			batch = slices.Delete(batch, index, index+1)
+			changes = r.skipFrozen(changes, refused, f)
 		}
 		if err != nil {
 			return err
@@ -68,6 +72,22 @@ func (r *rewrite) write(ctx context.Context, changes []*change) error {
 	}
 
 	return nil
+}
+
+// skipFrozen skips the changes in an organization that a refusal has shown to be frozen, and returns the others.
+// Without all_data, the refusal can be about one scope.
+func (r *rewrite) skipFrozen(changes []*change, refused *change, f *fault.Fault) []*change {
+	if f.Code != fault.ScopeFrozen || !r.list.AllData || !urn.IsValid(refused.tenant, urn.PrefixOrg) {
+		return changes
+	}
+
+	return slices.DeleteFunc(changes, func(c *change) bool {
+		if c.tenant == refused.tenant {
+			r.report.skip(c.id, reasonOf(f))
+		}
+
+		return c.tenant == refused.tenant
+	})
 }
 
 // nextBatch returns the first change, with the others that can be sent together with it.
