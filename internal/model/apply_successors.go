@@ -13,7 +13,7 @@ type succession struct {
 	applier
 	// pending are the changes whose old constraint is still in force.
 	pending []*Change
-	// unbuilt are those of them that have no successor yet.
+	// unbuilt are the ones that have no successor yet.
 	unbuilt map[identity]bool
 }
 

@@ -229,7 +229,7 @@ func (v *validator) operation(ctx context.Context, call *op.Call, caller *op.Cal
 	return nil
 }
 
-// checkPermissions keeps the name of a permission out of the log while a node may not know it. That node would refuse
+// checkPermissions keeps the name of a permission out of the log while a node may lack it. That node would refuse
 // the input, while the others record a denial or store a result. Released permissions are left to the handlers.
 func (v *validator) checkPermissions(ctx context.Context, o *op.Operation, logged canon.Value) error {
 	for _, f := range o.Input.Fields {

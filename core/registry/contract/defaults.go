@@ -106,7 +106,7 @@ func cascadePaths(v state.View, typ string, org urn.ID) (paths []rename.Path) {
 
 // filler adds the defaults of the contracts of a type.
 type filler struct {
-	// schemas begin with that of the cluster. hasOrg reports that the last one is an organization's.
+	// schemas begin with the cluster's. hasOrg reports that the last one is an organization's.
 	schemas []Schema
 	hasOrg  bool
 	renamed rename.Fields
