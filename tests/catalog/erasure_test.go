@@ -72,6 +72,11 @@ func (setup erasureSetup) initial(script string) erasureSetup {
 	if strings.HasPrefix(script, "at level 5") {
 		return erasureSetup{level: 5, plain: true, ownersFirst: setup.ownersFirst}
 	}
+
+	if o, ok := catalog.Lookup(script); ok {
+		setup.level = max(setup.level, o.Since)
+	}
+
 	setup.inOrg = setup.inOrg && !slices.Contains(amongStrangers, script)
 	return setup
 }

@@ -28,7 +28,7 @@ func TestContractCheckFollowsItsCursor(t *testing.T) {
 
 func TestContractCheckReportsWhatItCovers(t *testing.T) {
 	for page, want := range map[string]string{
-		`{"covers":"readable"}`:        "the check covers only the objects that you can read; --all-data checks",
+		`{"covers":"readable"}`:        "the check covers only the objects that you can read; --all-data covers",
 		`{"covers":"all","denied":2}`:  "the check leaves out 2 objects",
 		`{"covers":"all","checked":3}`: "0 of 3 objects would fail",
 	} {
