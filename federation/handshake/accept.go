@@ -12,15 +12,38 @@ import (
 	"github.com/weir-store/weir/core/connector/wire"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/federation/protocol"
+	"github.com/weir-store/weir/internal/sleep"
 )
 
 // pairTime limits the calls of the inviter, within the time limit of a request.
 const pairTime = 20 * time.Second
 
-// Pair implements connector.Network. It calls each endpoint that it reaches, until one decides.
+// catchUpTime is the time that the nodes of the inviter get to learn of a new invitation.
+const catchUpTime = 500 * time.Millisecond
+
+// errNotInvited is the result if each endpoint refuses the key of the invitation.
+var errNotInvited = errors.New("handshake: no endpoint has the invitation")
+
+// Pair implements connector.Network.
 func (s *Service) Pair(ctx context.Context, p *connector.Pairing) (wire.PairAnswer, error) {
 	ctx, cancel := context.WithTimeout(ctx, pairTime)
 	defer cancel()
+
+	answer, err := s.pairAtAny(ctx, p)
+	if errors.Is(err, errNotInvited) && sleep.For(ctx, catchUpTime) {
+		answer, err = s.pairAtAny(ctx, p)
+	}
+
+	if errors.Is(err, errNotInvited) {
+		err = fault.New(fault.InvitationUsed, "the partner has no such open invitation: "+
+			"it was used, was withdrawn or has expired; ask the partner for a new one").With("side", partner)
+	}
+
+	return answer, err
+}
+
+// pairAtAny calls each endpoint that it reaches, until one decides.
+func (s *Service) pairAtAny(ctx context.Context, p *connector.Pairing) (wire.PairAnswer, error) {
 	i := p.Offer.Identity
 	t := target{protocol.Peer{Link: p.Offer.Draft.Link, Endpoints: i.Endpoints, Pins: i.TLSKeys, Own: p.Key, AllowInternal: p.AllowInternal}, partner}
 	findings := s.reach(ctx, t)
@@ -42,10 +65,11 @@ func (s *Service) Pair(ctx context.Context, p *connector.Pairing) (wire.PairAnsw
 			refused++
 		}
 	}
+
 	if refused > 0 && refused == len(endpoints) {
-		return wire.PairAnswer{}, fault.New(fault.InvitationUsed,
-			"the partner has no such open invitation: it was used, was withdrawn or has expired; ask the partner for a new one").With("side", partner)
+		return wire.PairAnswer{}, errNotInvited
 	}
+
 	if len(failed) == 0 {
 		return wire.PairAnswer{}, fault.New(fault.InvitationDamaged, "the invitation has no endpoint; ask the partner to set --federation-listen and to invite again").With("side", partner)
 	}

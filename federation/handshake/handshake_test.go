@@ -55,6 +55,8 @@ type site struct {
 	// closed refuses all keys. Heartbeats get the answer in heartbeat.
 	closed    atomic.Bool
 	heartbeat atomic.Pointer[wire.HeartbeatAnswer]
+	// behind is the number of further connections that are refused, as by a node that lacks the invitation.
+	behind atomic.Int32
 }
 
 func (*site) Progress(context.Context) map[urn.ID]connector.Progress { return nil }
@@ -93,10 +95,13 @@ func newSite(tb testing.TB, name string) *site {
 			return replies
 		},
 	})
+
 	served := must(keys.Served(&connector.Own{Oldest: 1, Newest: 1}))
 	server := protocol.NewServer(protocol.ServerConfig{
 		Keys: func() []ed25519.PrivateKey { return served }, Now: s.Clock.Now,
-		Admit: func(string) (int, bool) { return map[bool]int{false: 1}[s.closed.Load()], false },
+		Admit: func(string) (int, bool) {
+			return map[bool]int{false: 1}[s.closed.Load() || s.behind.Add(-1) >= 0], false
+		},
 		Handlers: map[string]protocol.Handler{
 			wire.CallPair:      s.HandlePair,
 			wire.CallHeartbeat: func(context.Context, *protocol.Request) (any, error) { return s.heartbeat.Load(), nil },
@@ -163,6 +168,18 @@ func describe(err error) string {
 		}
 	}
 	return fmt.Sprintf("%s %s: %s", f.Code, side, f.Detail)
+}
+
+func TestInviterThatIsBehind(t *testing.T) {
+	t.Parallel()
+
+	inviter := newSite(t, "a")
+	file := must(inviter.invite(true)).Invitation
+	inviter.behind.Store(2) // the probe of the endpoint, and the first request
+
+	if _, err := newSite(t, "b").accept(file, true); err != nil {
+		t.Errorf("accept returned %s, want a connector", describe(err))
+	}
 }
 
 func TestRepeatedPairing(t *testing.T) {
