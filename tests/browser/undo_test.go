@@ -122,9 +122,12 @@ func testUndoOwnChanges(t *testing.T, p *page, c crew) {
 	p.signInWithKey(c.ann, "/")
 	p.waitText(list+"tr:nth-child(2)", "and 199 more changes")
 	p.waitText(list, "created the scope Earlier")
+
 	p.clickOn(list+"tr:first-child button", "")
+	p.waitText("dialog", "changed Ticket 1") // the ID in its place needs another line, which moves the button
 	p.clickOn("dialog button", "Undo")
 	p.waitText(list+"tr:first-child", "undone")
+
 	p.clickOn(list+"tr:nth-child(2) button", "")
 	p.waitText("dialog [aria-label=Kept]", "Ticket 2")
 	p.inspect("undo-conflict")

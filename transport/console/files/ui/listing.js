@@ -67,7 +67,7 @@ function filterOf({ name, schema, description }, label, filters, signal) {
 export async function listing(screen, name, { fixed = {}, columns = traitsOf(name).columns, short = false, empty, parent, buttons, menu } = {}) {
   const [o, traits] = [await load(name), traitsOf(name)];
   const oversees = (/** @type {string} */ text) => text.includes("also") && (holds("cluster.admin") || (/organization/.test(text) && inOrg(/^owner$/)));
-  const fields = short ? [] : o.fields.filter((f) => !(f.name in fixed) && !/^(accepted|own|findings|filter|include|owned_only|environment_id|offset|search_in|(expand_)?fields|expand|referrers|\w+_(after|before))$/.test(f.name)
+  const fields = short ? [] : o.fields.filter((f) => !(f.name in fixed) && !/^(accepted|own|findings|filter|include|owned_only|all_data|environment_id|offset|search_in|(expand_)?fields|expand|referrers|\w+_(after|before))$/.test(f.name)
     && (f.name !== "order" || f.schema.enum) && (f.name !== "all" || oversees(f.description)));
   const needsScope = traits.needsScope?.();
   const needed = fields.filter((f) => f.required || (needsScope && f.name === "scope_id"));
