@@ -63,6 +63,8 @@ func TestOwnerManagesTheObjectOfAMemberWithoutReadingIt(t *testing.T) {
 	p.clickOn(".tabs a", "Access")
 	p.waitText("tbody", "Milo Kern")
 
+	// The dialog takes a time in the second that it proposes for the proposal itself.
+	until(t, "a later second", func() bool { return time.Since(at) > time.Second+time.Millisecond })
 	p.click("Roll back")
 	p.waitText("dialog", "The proposed time undoes only that change")
 	p.submit()
