@@ -168,6 +168,16 @@ func (l *partnerLink) approveAtWeir(tb testing.TB, a partner.Agreement) {
 // activate approves on both sides, and waits until Weir has a lease.
 func (l *partnerLink) activate(tb testing.TB) *partnerLink {
 	tb.Helper()
+
+	// A node learns the key of a new partner a moment after the pairing, and Approve makes only one attempt.
+	probe := l.Misbehave().ClientFor(l.Status().Remote.Identity)
+	defer probe.Close()
+	l.await(tb, "a node that admits the partner", func() bool {
+		x, _ := probe.Post(tb.Context(), "unknown", nil) // any status shows that the handshake has succeeded
+
+		return x.Status != 0
+	})
+
 	succeeds(tb, l.Approve(tb.Context()))
 	l.approveAtWeir(tb, l.Status().Agreement)
 	l.awaitPartner(tb, "both approvals", func(s partner.Status) bool { return s.State == "active" })
