@@ -84,6 +84,32 @@ func (f *Fault) With(name string, value any) *Fault {
 	return f
 }
 
+// Member returns the value of a member of f; nil if it has none.
+func (f *Fault) Member(name string) any {
+	for _, m := range f.Members {
+		if m.Name == name {
+			return m.Value
+		}
+	}
+
+	return nil
+}
+
+// BatchIndex returns the operation at which a batch of some length has failed; 0 and false if err names none of them.
+func BatchIndex(err error, length int) (index int, named bool) {
+	f, ok := Of(err)
+	if !ok {
+		return 0, false
+	}
+
+	i, ok := f.Member("index").(int64)
+	if !ok || i < 0 || i >= int64(length) {
+		return 0, false
+	}
+
+	return int(i), true
+}
+
 // Unseal returns a copy of f with its sealed members decrypted by open. Members that cannot be
 // decrypted are omitted. Without sealed members it returns f itself.
 func (f *Fault) Unseal(open func(Sealed) (text string, ok bool)) *Fault {

@@ -203,3 +203,24 @@ func TestSealedMembersAreOpened(t *testing.T) {
 		t.Error("a fault with nothing sealed was copied")
 	}
 }
+
+func TestBatchIndex(t *testing.T) {
+	at := func(index any) error { return fault.New(fault.NotFound, "").With("index", index) }
+	for i, c := range []struct {
+		err   error
+		index int
+		named bool
+	}{
+		{at(int64(0)), 0, true},
+		{fmt.Errorf("wrapped: %w", at(int64(2))), 2, true},
+		{at(int64(3)), 0, false},
+		{at(int64(-1)), 0, false},
+		{at("1"), 0, false},
+		{fault.New(fault.NotFound, ""), 0, false},
+		{nil, 0, false},
+	} {
+		if index, named := fault.BatchIndex(c.err, 3); index != c.index || named != c.named {
+			t.Errorf("case %d: BatchIndex = %d, %t, want %d, %t", i, index, named, c.index, c.named)
+		}
+	}
+}

@@ -55,7 +55,8 @@ func (a applier) runRuleSteps(steps []step, causes []*Change) error {
 
 	outputs, err := a.batch(steps)
 	if err != nil {
-		return a.failed(causes[indexIn(err, len(causes))].identity, err)
+		index, _ := fault.BatchIndex(err, len(causes))
+		return a.failed(causes[index].identity, err)
 	}
 
 	// The removal of a target needs the ID of a rule's successor.
@@ -66,22 +67,6 @@ func (a applier) runRuleSteps(steps []step, causes []*Change) error {
 	}
 
 	return nil
-}
-
-// indexIn returns the operation at which a batch has failed, or 0.
-func indexIn(err error, count int) int {
-	f, ok := fault.Of(err)
-	if !ok {
-		return 0
-	}
-
-	for _, m := range f.Members {
-		if i, ok := m.Value.(int64); ok && m.Name == "index" && i >= 0 && i < int64(count) {
-			return int(i)
-		}
-	}
-
-	return 0
 }
 
 func (a applier) ruleSteps(c *Change) (steps []step) {

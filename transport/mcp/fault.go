@@ -20,16 +20,6 @@ func refuse(code fault.Code, field, detail, fix string) *fault.Fault {
 	return fault.New(code, "%s", detail).At(fault.Item{Pointer: "/" + field, Code: string(code), Detail: detail}).With("fix", fix)
 }
 
-// memberOf returns the value of a member of a fault; nil if it has none.
-func memberOf(f *fault.Fault, name string) any {
-	for _, m := range f.Members {
-		if m.Name == name {
-			return m.Value
-		}
-	}
-	return nil
-}
-
 // isDenial reports whether the caller lacks the rights or the permission scope for a call.
 func isDenial(err error) bool {
 	f, ok := fault.Of(err)
@@ -63,7 +53,7 @@ var identifier = sync.OnceValue(func() *regexp.Regexp {
 func problem(f *fault.Fault) json.RawMessage {
 	info, _ := fault.Lookup(f.Code)
 	out := object{"fix": encode(cmp.Or(fixes[f.Code], info.Next))}
-	if scope, ok := memberOf(f, "scope").(string); ok && f.Code == fault.InsufficientScope {
+	if scope, ok := f.Member("scope").(string); ok && f.Code == fault.InsufficientScope {
 		out["fix"] = encode(askForScope(scope))
 	}
 	for _, m := range f.Members {

@@ -57,11 +57,11 @@ func atItem(err error, ids []string) error {
 	if !ok {
 		return err
 	}
-	index, ok := memberOf(f, "index").(int64)
+	index, ok := fault.BatchIndex(f, len(ids))
 	if !ok {
 		return err
 	}
-	item := "items/" + strconv.FormatInt(index, 10)
+	item := "items/" + strconv.Itoa(index)
 	if len(f.Items) == 0 {
 		f = f.At(fault.Item{Code: string(f.Code), Detail: f.Detail})
 	}

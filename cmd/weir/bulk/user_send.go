@@ -89,10 +89,12 @@ func (s *userSender) create(ctx context.Context, r *userRow) error {
 		call.Items = append(call.Items, op.Item{Op: identity.Suspend.Name, Input: suspend})
 	}
 	reply, err := s.runner.Run(ctx, &call)
+	failed, _ := fault.BatchIndex(err, len(call.Items))
 	switch {
 	case fault.Is(err, fault.IdentifierInUse):
-		return s.keepHolder(ctx, r, urn.ID(faultMember(err, "user_id")))
-	case importplan.IsDenied(err) && faultMember(err, "index") == "1":
+		holder, _ := fault.InternalOf(err).Member("user_id").(string)
+		return s.keepHolder(ctx, r, urn.ID(holder))
+	case importplan.IsDenied(err) && failed == 1:
 		r.fail(cannotSuspend)
 		return nil
 	case err != nil:
@@ -107,18 +109,6 @@ func (s *userSender) create(ctx context.Context, r *userRow) error {
 }
 
 const cannotSuspend = "the user is not active, and you may not suspend users; import the row with the permission user.write"
-
-// faultMember returns a member of a fault as a text.
-func faultMember(err error, name string) string {
-	if f, ok := fault.Of(err); ok {
-		for _, m := range f.Members {
-			if m.Name == name {
-				return fmt.Sprint(m.Value)
-			}
-		}
-	}
-	return ""
-}
 
 // createWithoutAddress creates an account that cannot log in. If the result of its idempotency key is an account that was archived
 // since, it derives the next key from that account.

@@ -3,13 +3,10 @@ package rewrite
 import (
 	"context"
 	"net/http"
-	"slices"
-	"strconv"
 	"sync"
 	"time"
 
 	"github.com/weir-store/weir/core/fault"
-	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/transport/wire"
@@ -30,38 +27,17 @@ func stopsRewrite(f *fault.Fault) bool {
 	case fault.InsufficientScope, fault.FeatureLevel, fault.ImpersonationEnded, fault.TenantContextMissing:
 		return true
 	case fault.VersionConflict:
-		return hasMember(f, "incarnation") // the cluster was restored, so all versions that were read are void
+		return f.Member("incarnation") != nil // the cluster was restored, so all versions that were read are void
 	}
 
 	return f.Status() == http.StatusUnauthorized || f.Status() >= http.StatusInternalServerError ||
-		hasMember(f, "missing_permissions")
-}
-
-func hasMember(f *fault.Fault, name string) bool {
-	return slices.ContainsFunc(f.Members, func(m fault.Member) bool { return m.Name == name })
+		f.Member("missing_permissions") != nil
 }
 
 // isByRule reports whether a rate limit comes from a rule. It counts a whole batch, and so names no operation.
 func isByRule(f *fault.Fault) bool {
-	return slices.ContainsFunc(f.Members, func(m fault.Member) bool {
-		policy, _ := m.Value.(string)
-		return m.Name == "policy" && urn.IsValid(urn.ID(policy), urn.PrefixRule)
-	})
-}
-
-// indexOf returns the operation that a fault names in a batch of some length; 0 and false if it names none.
-func indexOf(f *fault.Fault, length int) (index int, named bool) {
-	for _, m := range f.Members {
-		if m.Name != "index" {
-			continue
-		}
-		raw, _ := op.Marshal(m.Value) // its Go type depends on the runner
-		if index, err := strconv.Atoi(string(raw)); err == nil && 0 <= index && index < length {
-			return index, true
-		}
-	}
-
-	return 0, false
+	policy, _ := f.Member("policy").(string)
+	return urn.IsValid(urn.ID(policy), urn.PrefixRule)
 }
 
 // refusals has the state that keeps refused objects from slowing down the others.

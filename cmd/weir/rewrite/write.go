@@ -46,7 +46,7 @@ func (r *rewrite) write(ctx context.Context, changes []*change) error {
 			return err
 		}
 
-		index, named := indexOf(f, len(batch))
+		index, named := fault.BatchIndex(f, len(batch))
 		switch {
 		case f.Code == fault.RateLimited && !named && !isByRule(f): // the limit is the caller's own
 			err = waitFor(ctx, f)
@@ -128,7 +128,7 @@ func (r *rewrite) send(ctx context.Context, batch []*change) error {
 	}
 
 	reply, err := r.writer.Run(context.WithoutCancel(ctx), call)
-	if f, ok := fault.Of(err); ok && hasMember(f, "earlier_attempt") {
+	if f, ok := fault.Of(err); ok && f.Member("earlier_attempt") != nil {
 		for _, c := range batch {
 			c.uncertain = true
 		}
