@@ -53,6 +53,7 @@ var identifier = sync.OnceValue(func() *regexp.Regexp {
 func problem(f *fault.Fault) json.RawMessage {
 	info, _ := fault.Lookup(f.Code)
 	out := object{"fix": encode(cmp.Or(fixes[f.Code], info.Next))}
+
 	if scope, ok := f.Member("scope").(string); ok && f.Code == fault.InsufficientScope {
 		out["fix"] = encode(askForScope(scope))
 	}

@@ -88,6 +88,7 @@ func (s *userSender) create(ctx context.Context, r *userRow) error {
 		suspend := fmt.Appendf(nil, `{"id":{"$result":[0,"id"]},"reason":%q}`, suspendReason)
 		call.Items = append(call.Items, op.Item{Op: identity.Suspend.Name, Input: suspend})
 	}
+
 	reply, err := s.runner.Run(ctx, &call)
 	failed, _ := fault.BatchIndex(err, len(call.Items))
 	switch {
@@ -100,6 +101,7 @@ func (s *userSender) create(ctx context.Context, r *userRow) error {
 	case err != nil:
 		return err
 	}
+
 	var out struct{ Results []account.User }
 	if err := op.Unmarshal(reply.Output, &out); err != nil || len(out.Results) == 0 {
 		return errors.New("the response does not have the new user")
