@@ -186,6 +186,7 @@ var yamlPrefix = regexp.MustCompile(`^yaml: (line \d+: )?`)
 // parseYAML parses one or several YAML documents; empty ones are skipped.
 func parseYAML(text string, parseValue valueParser) ([]*Document, error) {
 	decoder := yaml.NewDecoder(strings.NewReader(text))
+	breaks := otherBreaks(text)
 	var found []*Document
 	for {
 		var n yaml.Node
@@ -199,6 +200,7 @@ func parseYAML(text string, parseValue valueParser) ([]*Document, error) {
 			return nil, syntaxError(text, err)
 		}
 
+		renumber(&n, breaks)
 		d := &Document{lines: map[string]int{}}
 		c := yamlReader{Document: d}
 		if err := c.value(&n, ""); err != nil {
@@ -214,6 +216,30 @@ func parseYAML(text string, parseValue valueParser) ([]*Document, error) {
 		}
 		d.Value = v
 		found = append(found, d)
+	}
+}
+
+// otherBreaks returns the lines, as the YAML parser counts them, that end with a character at which no editor ends one.
+func otherBreaks(text string) (lines []int) {
+	line := 1
+	for _, r := range text {
+		switch r {
+		case '\n':
+			line++
+		case '\u0085', '\u2028', '\u2029':
+			lines = append(lines, line)
+			line++
+		}
+	}
+
+	return lines
+}
+
+// renumber gives a node and the nodes in it the lines that an editor shows.
+func renumber(n *yaml.Node, otherBreaks []int) {
+	n.Line -= sort.SearchInts(otherBreaks, n.Line)
+	for _, inner := range n.Content {
+		renumber(inner, otherBreaks)
 	}
 }
 

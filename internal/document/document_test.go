@@ -22,6 +22,7 @@ func TestErrorsHaveTheirLine(t *testing.T) {
 		{"a: 1\nb:\n  c: 1\n\td: 2\n", 4, "tab"},
 		{"a:\n\tb: 1\n", 2, "tab"},
 		{"\ta: 1\n", 1, "tab"},
+		{"a: \"x\u2028y\u0085z\"\nb: 1\nb: 2\n", 3, "first in line 2"},
 		{"a:\n  b: 1\n  c: 2\n  d: 3\n e: 4\nf: 5\n", 5, "invalid YAML"},
 		{"a: [1,\n  2]\nb: c: d\n", 3, "invalid YAML"},
 		{"a: 1\nb: *c\n", 2, "unknown anchor"},
