@@ -504,7 +504,8 @@ const (
 	// ImportDeletion records the deletion of an import that is erased. At earlier levels, it is withdrawn as if by the
 	// partner, but no receipt lists that.
 	ImportDeletion Gate = 13
-	// ModelKeys adds the field model_key to scopes, rules, roles and contracts. At earlier levels, it is refused.
+	// ModelKeys adds the field model_key to scopes, rules, roles, contracts and unique constraints. At earlier levels,
+	// it is refused.
 	ModelKeys Gate = 13
 	// NestedResults lets $result stand for each ID of an input. At earlier levels, it works only for plain IDs at the
 	// top level.

@@ -8,4 +8,4 @@ import (
 
 func TestScopes(t *testing.T) { tenants.Run(t, "testdata/scopes.txt") }
 
-func TestRulesRolesAndContracts(t *testing.T) { tenants.Run(t, "testdata/records.txt") }
+func TestOtherRecords(t *testing.T) { tenants.Run(t, "testdata/records.txt") }

@@ -73,6 +73,8 @@ type Constraint struct {
 	Members [][]string `cbor:"15,keyasint" json:"-"`
 	// Duplicates are some of the objects that made it fail.
 	Duplicates []urn.ID `cbor:"14,keyasint,omitempty" json:"-"`
+
+	ModelKey string `cbor:"16,keyasint,omitempty" json:"model_key,omitempty" doc:"the key that assigns it to the model of an application; absent if it has none"`
 }
 
 // enforcing reports whether writes are checked against the constraint.

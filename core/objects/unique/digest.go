@@ -53,6 +53,20 @@ func (c *Constraint) valuesIn(renamed rename.Fields, data canon.Value) (b []byte
 	return b
 }
 
+// KeyOf returns a text that is equal for two listed objects if the constraint refuses to have both. It is empty for an
+// object that lacks a value. A client predicts the result of a build with it.
+func (c *Constraint) KeyOf(o *objects.Object, renamed rename.Fields) string {
+	data, _ := canon.Parse(o.Data) // data that a rule hides have no values
+	values := c.valuesIn(renamed, data)
+	if values == nil {
+		return ""
+	}
+
+	within := c.rangeOf(&objects.Header{OrgID: o.OrgID, CreatedBy: cmp.Or(o.FirstOwnerID, o.OwnerID)})
+
+	return string(within) + "\x00" + string(values)
+}
+
 // presentValues is valuesIn for data that lack some of the values.
 func (c *Constraint) presentValues(renamed rename.Fields, data canon.Value) (b []byte) {
 	for i := range c.Members {

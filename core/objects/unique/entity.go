@@ -18,7 +18,7 @@ var (
 	orgNotActive  = fault.Reason("unique-org-not-active", "the organization of the constraint accepts no changes")
 )
 
-// creation returns the revision that created a constraint, or 0 if it does not exist. It is all that a rollback compares.
+// creation returns the revision that created a constraint, or 0 if it does not exist.
 func (c *Constraint) creation() uint64 {
 	if c == nil || c.Status == deleted {
 		return 0
@@ -26,8 +26,17 @@ func (c *Constraint) creation() uint64 {
 	return c.Revision
 }
 
+// content returns all that a rollback compares.
+func (c *Constraint) content() any {
+	if c.creation() == 0 || c.ModelKey == "" {
+		return c.creation()
+	}
+
+	return []any{c.creation(), c.ModelKey}
+}
+
 func load(_ state.View, c *Constraint) op.EntityState {
-	return op.EntityState{ScopeID: c.OrgID, Ended: c.Status == deleted, State: c, Content: c.creation()}
+	return op.EntityState{ScopeID: c.OrgID, Ended: c.Status == deleted, State: c, Content: c.content()}
 }
 
 func rights(_ state.View, c *Constraint) (see, revert []op.Right) {
@@ -40,9 +49,18 @@ func rights(_ state.View, c *Constraint) (see, revert []op.Right) {
 	return see, []op.Right{manage}
 }
 
-// revert undoes the creation of a constraint. It cannot bring one back.
+// revert undoes the creation of a constraint, or a change of its key. It cannot bring one back.
 func revert(tx *op.Tx, now, was *Constraint) error {
 	switch {
+	case now.creation() != 0 && now.creation() == was.creation() && now.ModelKey != was.ModelKey:
+		if err := checkModelKey(tx, now.OrgID, "rollback", now.ModelKey, was.ModelKey); err != nil {
+			return err
+		}
+
+		now.ModelKey = was.ModelKey
+		now.store(tx)
+
+		return nil
 	case now.creation() == was.creation(), now.creation() == 0 && was.Status == Failed:
 		return op.NothingToRevert(unchanged)
 	case was != nil && was.enforcing():

@@ -21,5 +21,5 @@ func (c *Constraint) IsDeleted() bool { return c.Status == deleted }
 
 // OfType returns the constraints that an organization has for a type, or the cluster if org is empty.
 func OfType(v state.View, typ string, org urn.ID) []*Constraint {
-	return state.Take(listed.Under(v, string(org), typ), maxPerType)
+	return state.Take(listed.Under(v, string(org), typ), MaxPerType+1)
 }

@@ -18,7 +18,9 @@ import (
 
 // The numbers of constraints that an organization, or the cluster, can have.
 const (
-	maxPerType = 4
+	// MaxPerType does not count the one constraint with a model_key that can be added, so that a model can replace one
+	// without a gap.
+	MaxPerType = 4
 	maxPerOrg  = 1000
 )
 
@@ -48,6 +50,8 @@ type CreateInput struct {
 	Members    [][]string `json:"members,omitempty" op:"prepared" doc:"the parsed paths"`
 	KeyCheck   string     `json:"key_check,omitempty" op:"prepared" doc:"identifies the key of the digests"`
 	op.Strictness
+
+	ModelKey op.Patch[string] `json:"model_key,omitzero" op:"max=400,schema=2,since=13" doc:"a key that assigns a constraint of the cluster to the model of an application, such as crm/contact/email. If the constraint exists with the same fields, the call changes only its key; null or an empty text removes it"`
 }
 
 // Info is the representation of a constraint in responses.
@@ -75,6 +79,7 @@ var (
 var Create = op.NewCommand(Ops, op.Spec[CreateInput, Info]{
 	Name:    "create",
 	Since:   feature.UniqueFields,
+	Schema:  2,
 	Summary: "Require that fields of an object type are unique.",
 	Doc: "Writes are checked at once. Existing objects are added in the background, until the status is active or failed; the command line waits for that. " +
 		"The constraint belongs to the organization that the call names, or else to the cluster. With per organization, personal objects count per creator. " +
@@ -101,13 +106,24 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Info]{
 		return Info{}, fault.New(fault.PermissionDenied, "only cluster administrators can choose per cluster; use organization or creator").
 			With("missing_permissions", []string{string(op.Administer)})
 	}
+
+	key := in.ModelKey.Or("")
 	before, _ := listed.Find(tx, string(org), in.Type, in.Name)
-	if f := checkRoom(tx, org, in.Type, before); f != nil {
+	if in.changesOnlyKey(before) {
+		return before.withModelKey(tx, key)
+	}
+
+	if err := checkModelKey(tx, org, "create", "", key); err != nil {
+		return Info{}, err
+	}
+
+	if f := checkRoom(tx, org, in, before); f != nil {
 		return Info{}, f
 	}
+
 	c := Constraint{
 		Type: in.Type, Name: in.Name, OrgID: org, Paths: in.Paths, Members: in.Members, Per: in.Per, IgnoreCase: in.IgnoreCase,
-		CreatedAt: tx.Time(), CreatedBy: tx.Caller.ID, Revision: tx.Revision(),
+		CreatedAt: tx.Time(), CreatedBy: tx.Caller.ID, Revision: tx.Revision(), ModelKey: key,
 	}
 	c.begin(tx, in.KeyCheck)
 	c.save(tx, "create", before)
@@ -155,13 +171,19 @@ func (in *CreateInput) prepare(env op.Env) (err error) {
 }
 
 // checkRoom returns a fault unless a constraint can be created. before is the one that has its name, or nil.
-func checkRoom(v state.View, org urn.ID, typ string, before *Constraint) *fault.Fault {
+func checkRoom(v state.View, org urn.ID, in CreateInput, before *Constraint) *fault.Fault {
+	room := MaxPerType
+	if in.ModelKey.Or("") != "" {
+		room++
+	}
+
 	switch {
 	case before != nil && before.Status == Failed:
 	case before != nil:
 		return fault.New(fault.AlreadyExists, "the type has a unique constraint with this name; delete it first, or choose another name")
-	case len(state.Take(listed.Under(v, string(org), typ), maxPerType)) == maxPerType:
-		return fault.New(fault.LimitExceeded, "the type has %d unique constraints, which is the maximum; delete one", maxPerType)
+	case len(state.Take(listed.Under(v, string(org), in.Type), room)) == room:
+		return fault.New(fault.LimitExceeded,
+			"the type has %d unique constraints, which is the maximum; delete one", room)
 	case listed.Open(v, state.After("", listedSpace, string(org))).Count(v, maxPerOrg) == maxPerOrg:
 		return fault.New(fault.LimitExceeded, "there are %d unique constraints, which is the maximum; delete one", maxPerOrg)
 	case removals(v, org) >= maxRemovals:
@@ -186,7 +208,7 @@ func removals(v state.View, org urn.ID) (n int) {
 
 // Listed has the constraints of a type.
 type Listed struct {
-	Items []Info `json:"items" op:"max=2000" doc:"the constraints; at most 8 for one type"`
+	Items []Info `json:"items" op:"max=2000" doc:"the constraints; at most 9 for one type"`
 }
 
 // List returns the constraints of a type.
