@@ -64,7 +64,7 @@ func TestOneModelInTwoClusters(t *testing.T) {
 	production.expect(0, "Applied", "y\n", "model", "apply", file)
 
 	if got, want := production.ok("model", "pull"), staging.ok("model", "pull"); got != want {
-		t.Errorf("production has the model\n%s\nwant that of staging,\n%s", got, want)
+		t.Errorf("production has the model\n%s\nwant the model of staging,\n%s", got, want)
 	}
 
 	changes := func() []string {

@@ -15,8 +15,8 @@ import (
 )
 
 // Adopt gives keys of an application to scopes and rules. Each is named by its ID, or as NAME=ID. It skips those that
-// have a key of the application, and changes nothing if one cannot be part of the model. It also claims the contracts
-// and roles that belong to no application, as an apply of the pulled file would.
+// have a key of the application, and changes nothing if one cannot be part of the model. It also claims the contracts,
+// unique constraints and roles that belong to no application, as an apply of the pulled file would.
 func Adopt(ctx context.Context, runner op.Runner, app string, named []string) error {
 	chosen, problems := parseAdopted(named)
 	if problems != nil {
@@ -66,7 +66,7 @@ func Adopt(ctx context.Context, runner op.Runner, app string, named []string) er
 		}
 	}
 
-	for _, r := range p.records.sorted(contractKind, roleKind) {
+	for _, r := range p.records.sorted(contractKind, uniqueKind, roleKind) {
 		if err := w.claim(r); err != nil {
 			return err
 		}
@@ -75,13 +75,15 @@ func Adopt(ctx context.Context, runner op.Runner, app string, named []string) er
 	return nil
 }
 
-// claim gives the key of the application to a contract or a role that has none.
+// claim gives the key of the application to a contract, a unique constraint or a role that has none.
 func (w *writer) claim(r *record) error {
 	switch {
 	case !r.needsKey():
 		return nil
 	case r.kind == contractKind:
 		return w.setContract(r, contractInput(r.fields))
+	case r.kind == uniqueKind:
+		return w.create(r.identity, r.fields)
 	default:
 		return w.update(role.Update.Operation, r, w.key(r.identity))
 	}

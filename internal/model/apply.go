@@ -61,13 +61,13 @@ func (p *Plan) Apply(ctx context.Context, run Run) error {
 	s := session{ctx: ctx, runner: run.Runner, requestID: run.RequestID}
 	a := applier{&writer{session: s, app: p.App, scopeIDs: p.store.scopeIDs()}, p, run.Waiting}
 
-	// In this order, each guard is in force before the one that it replaces ends. The rules come before the schemas
-	// that admit their fields, and after the entries of renamed that extend them to the earlier paths.
+	// In this order, each guard is in force before the one that it replaces ends. A rule comes before the schema that
+	// admits its fields, after the entries of renamed that extend it to the earlier paths, and is relaxed last.
 	for _, phase := range []func() error{
-		a.each(scopeKind, a.writeScope), a.each(contractKind, a.addRenames), a.writeConstraints, a.writeRules,
-		a.each(contractKind, a.writeContract), a.awaitReferences, a.each(roleKind, a.writeRole),
-		a.each(templateKind, a.writeTemplate), a.each(clusterKind, a.writeSettings), a.prune,
-		a.each(scopeKind, a.publish),
+		a.each(scopeKind, a.writeScope), a.each(contractKind, a.addRenames), a.writeConstraints,
+		a.writeRules(tightens), a.writeContracts(tightens), a.writeRules(shifts), a.writeContracts(shifts),
+		a.each(roleKind, a.writeRole), a.each(templateKind, a.writeTemplate), a.each(clusterKind, a.writeSettings),
+		a.writeRules(relaxes), a.prune, a.each(scopeKind, a.publish),
 	} {
 		if err := phase(); err != nil {
 			return err
@@ -154,6 +154,22 @@ func (a applier) addRenames(c *Change) error {
 	return a.setContract(c.stored, contractInput(fields))
 }
 
+// writeContracts returns a phase that sets the contracts whose change has a direction, and waits for their references.
+func (a applier) writeContracts(d direction) func() error {
+	return func() error {
+		changes := a.directed(contractKind, d, Create, Update, Claim)
+		if len(changes) == 0 && d == tightens {
+			return nil // the later phase waits for the builds of an interrupted apply
+		}
+
+		if err := a.forEach(changes, a.writeContract); err != nil {
+			return err
+		}
+
+		return a.awaitReferences()
+	}
+}
+
 func (a applier) writeContract(c *Change) error { return a.setContract(c.stored, contractInput(c.to)) }
 
 // contractInput returns the fields of a stored contract in the form of its input.
@@ -166,13 +182,12 @@ func (a applier) writeRole(c *Change) error {
 		return a.create(c.identity, c.to)
 	}
 
+	fields := merged(c.to, a.key(c.identity))
 	if c.stored.status == archived {
-		if err := a.restoreRole(c.stored); err != nil {
-			return err
-		}
+		return a.restoreRole(c.Name, fields)
 	}
 
-	return a.update(role.Update.Operation, c.stored, merged(c.to, a.key(c.identity)))
+	return a.update(role.Update.Operation, c.stored, fields)
 }
 
 func (a applier) writeTemplate(c *Change) error { return a.create(c.identity, c.to) }
@@ -183,7 +198,7 @@ func (a applier) writeSettings(c *Change) error {
 	return err
 }
 
-// prune makes the removals. The contracts come last, since they mark the application of the unique constraints.
+// prune makes the removals.
 func (a applier) prune() error {
 	for _, k := range []*kind{ruleKind, uniqueKind, contractKind, roleKind, scopeKind} {
 		if err := a.forEach(a.changesOf(k, Remove), a.remove); err != nil {
@@ -207,10 +222,7 @@ func (a applier) remove(c *Change) (err error) {
 	case k == contractKind:
 		_, err = a.call(contract.Archive.Operation, object{"type": c.Name})
 	default:
-		// If a later model restores the role, its holders do not get these permissions back.
-		if err = a.update(role.Update.Operation, c.stored, object{"permissions": []any{}}); err == nil {
-			_, err = a.call(role.Archive.Operation, object{"name": c.Name})
-		}
+		_, err = a.call(role.Archive.Operation, object{"name": c.Name})
 	}
 
 	return err

@@ -43,7 +43,7 @@ func (a applier) writeConstraints() error {
 	}
 
 	create := func(c *Change) error { return a.create(c.identity, c.to) }
-	if err := a.forEach(a.changesOf(uniqueKind, Create), create); err != nil {
+	if err := a.forEach(a.changesOf(uniqueKind, Create, Claim), create); err != nil {
 		return err
 	}
 

@@ -13,12 +13,13 @@ const maxBatch = 100
 // fixedFields are the fields of a rule that an update cannot change.
 var fixedFields = []string{"name", "description", "rule_type"}
 
-// writeRules creates and updates the rules in one batch, so that a guard can move from one rule to another. If they
-// need several batches, those that widen access come last.
-func (a applier) writeRules() error {
-	changes := a.changesOf(ruleKind, Create, Update)
-	slices.SortStableFunc(changes, func(x, y *Change) int { return order(x.WidensAccess) - order(y.WidensAccess) })
+// writeRules returns a phase that creates and updates the rules whose change has a direction.
+func (a applier) writeRules(d direction) func() error {
+	return func() error { return a.writeInBatches(a.directed(ruleKind, d, Create, Update)) }
+}
 
+// writeInBatches changes rules in as few batches as possible, so that two rules can exchange their guards.
+func (a applier) writeInBatches(changes []*Change) error {
 	var steps []step
 	var causes []*Change
 	for _, c := range changes {
@@ -37,14 +38,6 @@ func (a applier) writeRules() error {
 	}
 
 	return a.runRuleSteps(steps, causes)
-}
-
-func order(last bool) int {
-	if last {
-		return 1
-	}
-
-	return 0
 }
 
 // runRuleSteps runs a batch. causes has the change of each step.

@@ -19,7 +19,7 @@ type succession struct {
 
 // replaceConstraints changes constraints without a moment in which their paths are not unique.
 func (a applier) replaceConstraints() error {
-	for _, typ := range a.model.file.constrained {
+	for _, typ := range a.model.file.types {
 		s := &succession{applier: a, unbuilt: map[identity]bool{}}
 		for _, c := range a.changesOf(uniqueKind, Update) {
 			if own, _ := c.identity.split(); own == typ {

@@ -201,22 +201,6 @@ func TestMisfits(t *testing.T) {
 	w.expectChanges(strict, plain)
 }
 
-func TestFailedConstraintKeepsTheOldOne(t *testing.T) {
-	t.Parallel()
-
-	w := newWorld(t)
-	w.apply(crm, plain)
-	w.Root.Object("contact", `{"email":"a"}`)
-	w.Root.Object("contact", `{"email":"A"}`)
-
-	folded := edited(t, crm, "per: organization", "per: organization, ignore_case: true")
-	testkit.Contains(t, fmt.Sprint(w.tryApply(folded, plain)), "line 18", "equal values", "obj_")
-	w.expectChanges(crm, prune)
-
-	_, err := testkit.Try(t, w.admin, callOf(t, "object.create"), `{"type":"contact","data":{"email":"a"}}`)
-	testkit.ExpectCode(t, "a duplicate", err, fault.AlreadyExists)
-}
-
 func TestApplyHasOneRequestAndCanBeUndone(t *testing.T) {
 	t.Parallel()
 

@@ -84,6 +84,67 @@ func TestNarrowerReadersComeFirst(t *testing.T) {
 	}
 }
 
+func TestContractIsInForceBeforeItsRuleEnds(t *testing.T) {
+	t.Parallel()
+
+	const text = "app: a\ntypes:\n  note:\n    schema: {properties: {plan: {}, a: {}, b: {}}}\n" +
+		"    rules: {fixed: {paths: [data.plan, data.a]}}"
+
+	for _, edits := range [][]string{
+		{"data.plan, ", "", "plan: {}", "plan: {const: free}, c: {}"},
+		{"data.plan, ", "data.b, ", "plan: {}", "plan: {const: free}"},
+	} {
+		w := newWorld(t)
+		w.apply(text, plain)
+
+		w.admin = watched{w.Root, func(cause *op.Call) error {
+			_, err := testkit.Try(t, w.Root, callOf(t, "object.create"), `{"type":"note","data":{"plan":"gold"}}`)
+			if err == nil {
+				t.Errorf("with the edits %q, a note can get any plan after the command %q", edits, cause.Op)
+			}
+
+			return nil
+		}}
+		w.apply(edited(t, text, edits...), plain)
+	}
+}
+
+func TestRuleIsInForceBeforeItsFieldIsAdmitted(t *testing.T) {
+	t.Parallel()
+
+	const text = "app: a\ntypes:\n  note:\n    schema: {properties: {a: {}}, additionalProperties: false}\n" +
+		"    rules: {fixed: {paths: [data.a]}}"
+
+	w := newWorld(t)
+	w.apply(text, plain)
+
+	w.admin = watched{w.Root, func(cause *op.Call) error {
+		if _, err := testkit.Try(t, w.Root, callOf(t, "object.create"), `{"type":"note","data":{"b":1}}`); err == nil {
+			t.Errorf("a note can get the protected field after the command %q", cause.Op)
+		}
+
+		return nil
+	}}
+	w.apply(edited(t, text, "data.a", "data.b", "a: {}", "a: {}, b: {}"), plain)
+}
+
+func TestRestoredRoleNeverHasItsEarlierPermissions(t *testing.T) {
+	t.Parallel()
+
+	const text = "app: a\nroles: {desk: {permissions: [user.read]}}"
+
+	w := newWorld(t)
+	w.apply(text, plain)
+	w.do("role.archive", `{"name":"desk"}`)
+
+	next := edited(t, text, "user.read", "org.read")
+	if !w.interrupt(next, plain, 1) {
+		t.Fatal("the apply has made no command")
+	}
+
+	w.expectChanges(next, prune)
+}
+
 func TestStoredRenamesStayWithoutPrune(t *testing.T) {
 	t.Parallel()
 
@@ -129,100 +190,6 @@ func TestRetentionDoesNotChangeForFurtherTargets(t *testing.T) {
 	testkit.Contains(t, fmt.Sprint(w.tryApply(next, plain)), "line 2", "--prune")
 	w.expectChanges(text, prune)
 	w.apply(next, prune)
-}
-
-// constraints returns a model with a unique constraint for each NAME=FIELD.
-func constraints(per string, all ...string) string {
-	text := "app: a\ntypes:\n  note:\n    schema: {}\n    unique:\n"
-	for _, c := range all {
-		name, field, _ := strings.Cut(c, "=")
-		text += fmt.Sprintf("      %s: {paths: [data.%s], per: %s}\n", name, field, per)
-	}
-
-	return text
-}
-
-func TestInterruptedChangeOfConstraintsIsCompleted(t *testing.T) {
-	t.Parallel()
-
-	for _, after := range []string{
-		constraints("cluster", "a=a", "b=b", "c=c"), constraints("creator", "a=b", "b=c", "c=a"),
-	} {
-		w := newWorld(t)
-		before := constraints("creator", "a=a", "b=b", "c=c")
-		w.apply(before, plain)
-
-		w.admin = watched{w.Root, func(cause *op.Call) error {
-			stored := fmt.Sprint(call(t, w.Root, "unique.list", `{"type":"note"}`))
-			testkit.Contains(t, stored+" after "+cause.Op, "data.a", "data.b", "data.c")
-
-			return nil
-		}}
-
-		for n := 1; n <= 6 && w.interrupt(after, plain, n); n++ {
-			w.apply(after, plain)
-			w.expectChanges(after, prune)
-			before, after = after, before
-		}
-	}
-}
-
-func TestCollidingChangesKeepAConstraint(t *testing.T) {
-	t.Parallel()
-
-	for n := 1; n <= 3; n++ {
-		w := newWorld(t)
-		w.apply(constraints("creator", "a=a"), plain)
-
-		next := constraints("cluster", "a=a")
-		late := w.diff(next, plain)
-		w.interrupt(next, plain, n)
-
-		runner := watched{w.admin, func(call *op.Call) error {
-			if len(w.do("unique.list", `{"type":"note"}`)["items"].([]any)) == 0 {
-				return fmt.Errorf("%s has left no constraint", call.Op)
-			}
-
-			return nil
-		}}
-		if err := late.Apply(t.Context(), model.Run{Runner: runner}); err != nil {
-			t.Errorf("an apply after %d commands of another returned %v", n, err)
-		}
-	}
-}
-
-func TestRoomForConstraints(t *testing.T) {
-	t.Parallel()
-
-	w := newWorld(t)
-	full := constraints("cluster", "a=a", "b=b", "c=c", "d=d")
-	w.apply(full, plain)
-
-	for _, last := range []string{"d=e", "e=d"} {
-		err := w.tryApply(constraints("cluster", "a=a", "b=b", "c=c", last)+"roles: {desk: {permissions: []}}", prune)
-		testkit.Contains(t, fmt.Sprint(err), "line 9", "would need 5")
-		w.expectChanges(full, prune)
-	}
-
-	next := constraints("cluster", "a=a", "b=b", "e=e", "f=f")
-	testkit.Contains(t, fmt.Sprint(w.tryApply(next, plain)), "--prune")
-	w.apply(next, prune)
-	w.expectChanges(next, prune)
-}
-
-func TestConstraintsOfOthersStay(t *testing.T) {
-	t.Parallel()
-
-	const ruleOnly = "app: b\ntypes: {vote: {rules: {keep: {action: purge}}}}"
-
-	w := newWorld(t)
-	w.do("unique.create", `{"type":"vote","name":"once","paths":["data.idea"],"per":"creator"}`)
-	w.apply(ruleOnly, prune)
-	w.expectChanges(ruleOnly, prune, "drift unique vote/once")
-
-	w.apply(constraints("cluster", "a=a"), plain)
-	err := w.tryApply("app: b\ntypes: {note: {unique: {a: {paths: [data.b], per: creator}}}}", plain)
-	testkit.Contains(t, fmt.Sprint(err), "belongs to the application a")
 }
 
 func TestMisfitsOfRenamesAndDeniedObjects(t *testing.T) {

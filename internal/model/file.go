@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/objects/unique"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/document"
@@ -38,9 +39,7 @@ type file struct {
 	warnings Problems
 	// types are the names in the section types.
 	types []string
-	// constrained are those that have the member unique.
-	constrained []string
-	root        place
+	root  place
 }
 
 // locate returns the place of a JSON Pointer into the fields of a record.
@@ -303,11 +302,12 @@ func (r *reader) readType(n node) {
 	r.types = append(r.types, n.name)
 	members := r.known(n, append(namesOf(contractKind.fields()), "unique", "rules"))
 
-	if _, ok := members["unique"]; ok {
-		r.constrained = append(r.constrained, n.name)
+	constraints := r.named(members["unique"])
+	if len(constraints) > unique.MaxPerType {
+		r.report(members["unique"], fmt.Sprintf("a type can have %d unique constraints", unique.MaxPerType), "remove one")
 	}
 
-	for _, m := range r.named(members["unique"]) {
+	for _, m := range constraints {
 		if strings.HasSuffix(m.name, nextSuffix) {
 			r.report(m, "names that end with "+nextSuffix+" are reserved", "choose another name")
 		}

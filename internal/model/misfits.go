@@ -12,7 +12,8 @@ import (
 // maxExamples limits the objects that Misfits names.
 const maxExamples = 5
 
-// Misfits are the stored objects that break a new schema, or have different values at the paths of a renamed field.
+// Misfits are the stored objects that break a new schema or unique constraint, or have different values at the paths of
+// a renamed field.
 type Misfits struct {
 	// Checked is false if the caller lacks the permission data.read. The numbers are then 0.
 	Checked bool  `json:"checked"`
@@ -113,10 +114,7 @@ func (p *Plan) checkObjects(s session, c *Change) error {
 	m := &Misfits{Checked: true}
 	c.Misfits = m
 
-	// The first object registers its type, so a new application needs no permission for its data.
-	if _, err := s.call(objects.GetType.Operation, object{"name": c.Name}); hasCode(err, fault.NotFound) {
-		return nil
-	} else if err != nil {
+	if used, err := s.hasHadObjects(c.Name); !used {
 		return err
 	}
 
@@ -139,6 +137,17 @@ func (p *Plan) checkObjects(s session, c *Change) error {
 	}
 
 	return err
+}
+
+// hasHadObjects reports whether a type is registered. Its first object does that, so a new application needs no
+// permission for its data.
+func (s session) hasHadObjects(typ string) (bool, error) {
+	_, err := s.call(objects.GetType.Operation, object{"name": typ})
+	if hasCode(err, fault.NotFound) {
+		return false, nil
+	}
+
+	return err == nil, err
 }
 
 // add counts a page of contract.check.

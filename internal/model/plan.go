@@ -25,7 +25,8 @@ const (
 	Remove = "remove"
 	// Drift is a further guard that the application does not own.
 	Drift = "drift"
-	// Claim gives the key of the application to a contract or a role that matches the model. It is not a difference.
+	// Claim gives the key of the application to a contract, a unique constraint or a role that matches the model. It
+	// is not a difference.
 	Claim = "claim"
 )
 
@@ -98,7 +99,11 @@ func (m *Model) Diff(ctx context.Context, runner op.Runner, options Options) (*P
 
 	p.findRoom()
 	p.Differs = slices.ContainsFunc(p.Changes, func(c *Change) bool { return c.Action != Claim })
-	err = p.countMisfits(s)
+	if err := p.countMisfits(s); err != nil {
+		return nil, err
+	}
+
+	err = p.countDuplicates(s)
 
 	return p, err
 }
@@ -199,15 +204,11 @@ func (p *Plan) compare(wanted, r *record) {
 
 // needsKey reports whether a record is found by its name, and no application has marked it as its own.
 func (r *record) needsKey() bool {
-	return r.app == "" && (r.kind == contractKind || r.kind == roleKind)
+	return r.app == "" && (r.kind == contractKind || r.kind == uniqueKind || r.kind == roleKind)
 }
 
-// checkOwner refuses a record that another application has marked. A unique constraint has the mark of its contract.
+// checkOwner refuses a record that another application has marked.
 func (p *Plan) checkOwner(id identity, r *record) {
-	if typ, _ := id.split(); id.kind == uniqueKind && p.model.records[identity{contractKind, typ}] == nil {
-		r = p.store.records[identity{contractKind, typ}]
-	}
-
 	if r != nil && r.app != "" && !p.store.owns(r) && r.status != archived {
 		p.Errors = append(p.Errors, p.model.file.locate(id, "").problem("other-app",
 			fmt.Sprintf("the %s belongs to the application %s", r.identity, r.app),

@@ -4,30 +4,27 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/weir-store/weir/core/objects/unique"
 )
 
-// maxConstraints is the number of unique constraints that the cluster can have for a type.
-const maxConstraints = 4
-
-// compareFurtherConstraint is compareFurther for a unique constraint. It has no key, so it belongs to the application
-// that has the contract of its type. Without a contract, it belongs to a model whose type has the member unique.
+// compareFurtherConstraint is compareFurther for a unique constraint.
 func (p *Plan) compareFurtherConstraint(r *record) {
 	typ, _ := r.split()
-	id := identity{contractKind, typ}
-	c := p.store.records[id]
-	hasContract := c != nil && c.status == active
 
 	switch {
-	case p.replacedBy(r.identity) != nil:
+	case p.store.owns(r) && p.replacedBy(r.identity) != nil:
 		change := p.add(Remove, r.identity, r, r.fields, nil)
 		change.NeedsPrune = false
 		change.WidensAccess = false
 		change.Note = "an earlier apply has left it"
-	case hasContract && c.app != "" && !p.store.owns(c):
-	case p.model.records[id] != nil || p.store.owns(c) || slices.Contains(p.model.file.constrained, typ):
-		p.add(Remove, r.identity, r, r.fields, nil).Note = "constraints have no key, so it may have been made by hand"
-	case slices.Contains(p.model.file.types, typ):
+	case p.store.owns(r):
+		p.add(Remove, r.identity, r, r.fields, nil)
+	case r.status == unique.Failed || !slices.Contains(p.model.file.types, typ):
+	case r.app == "":
 		p.add(Drift, r.identity, r, r.fields, nil).Note = "declare it, or delete it with weir unique delete"
+	default:
+		p.add(Drift, r.identity, r, r.fields, nil).Note = "it belongs to the application " + r.app
 	}
 }
 
@@ -60,13 +57,14 @@ func (p *Plan) findRoom() {
 		changes[typ] = append(changes[typ], c)
 	}
 
-	for _, typ := range p.model.file.constrained {
+	for _, typ := range p.model.file.types {
 		p.findRoomIn(typ, stored[typ], changes[typ])
 	}
 }
 
-// findRoomIn is findRoom for a type with a number of stored constraints. If necessary, it moves those removals ahead
-// that share no field with a new constraint, and so are not replaced by one.
+// findRoomIn is findRoom for a type with a number of stored constraints. During an apply, the type can have one more
+// than its limit. If that is not enough, findRoomIn moves those removals ahead that share no field with a new
+// constraint, and so are not replaced by one.
 func (p *Plan) findRoomIn(typ string, count int, changes []*Change) {
 	var built []*Change
 	var paths []string
@@ -81,6 +79,16 @@ func (p *Plan) findRoomIn(typ string, count int, changes []*Change) {
 		}
 	}
 
+	if left := count - (len(changes) - len(built)); built != nil && left > unique.MaxPerType {
+		p.Errors = append(p.Errors, p.model.file.locate(built[0].identity, "").problem("no-room",
+			fmt.Sprintf("the type %s would have %d unique constraints, but can have %d", typ, left, unique.MaxPerType),
+			"remove one with --prune, or with weir unique delete"))
+
+		return
+	}
+
+	const room = unique.MaxPerType + 1
+
 	isUpdate := func(c *Change) bool { return c.Action == Update }
 	isSuccessor := func(c *Change) bool { return p.replacedBy(c.identity) != nil }
 	if slices.ContainsFunc(changes, isUpdate) && !slices.ContainsFunc(changes, isSuccessor) {
@@ -94,17 +102,17 @@ func (p *Plan) findRoomIn(typ string, count int, changes []*Change) {
 
 	for _, c := range changes {
 		isFree := c.Action == Remove && !isSuccessor(c) && !slices.ContainsFunc(asTexts(c.from["paths"]), isReplaced)
-		if isFree && count > maxConstraints {
+		if isFree && count > room {
 			c.early = true
 			c.Note = "it ends before the new constraints are built, since the type has no room for them"
 			count--
 		}
 	}
 
-	if count > maxConstraints {
+	if count > room {
 		p.Errors = append(p.Errors, p.model.file.locate(built[0].identity, "").problem("no-room",
 			fmt.Sprintf("the type %s would need %d unique constraints while the old ones are in force, but can have %d",
-				typ, count, maxConstraints),
-			"remove one first with --prune, or change one in each apply"))
+				typ, count, room),
+			"change one in each apply"))
 	}
 }

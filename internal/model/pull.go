@@ -167,14 +167,19 @@ func readApp(s session, app string) (*stored, error) {
 
 // belongs reports whether a record is in force, and is not part of another model.
 func (p *puller) belongs(r *record) bool {
-	if r.kind == uniqueKind {
+	if r.status == archived || r.status == unique.Failed {
+		return false
+	}
+
+	// A constraint that was made by hand for a type of another application is drift there.
+	if r.kind == uniqueKind && r.app == "" {
 		typ, _ := r.split()
 		c := p.store.records[identity{contractKind, typ}]
 
-		return r.status != unique.Failed && (c == nil || c.status == archived || p.belongs(c))
+		return c == nil || c.status == archived || p.belongs(c)
 	}
 
-	return r.status != archived && (r.app == "" || p.store.owns(r))
+	return r.app == "" || p.store.owns(r)
 }
 
 // omitDefaultSettings keeps only the settings in which the cluster differs from a new one.

@@ -4,6 +4,8 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/datapath"
+	"github.com/weir-store/weir/core/rename"
+	"github.com/weir-store/weir/core/slicesx"
 )
 
 // renames are the entries of renamed in a contract.
@@ -70,6 +72,16 @@ func (r renames) includes(paths, others any) bool {
 	return !slices.ContainsFunc(asTexts(others), func(other string) bool {
 		return !slices.ContainsFunc(asTexts(paths), func(path string) bool { return r.joins(path, other) })
 	})
+}
+
+// fields returns the entries in the form in which the store reads data with them.
+func (r renames) fields() rename.Fields {
+	entries := slicesx.Map(sortedNames(r), func(old string) rename.Entry {
+		return rename.Entry{Old: namesIn(old), New: namesIn(asText(r[old]))}
+	})
+	all, _, _ := rename.Group(entries) // a store has accepted them
+
+	return all
 }
 
 // last returns the path at the end of the entries that begin at a path.

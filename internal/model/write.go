@@ -35,7 +35,7 @@ func (w *writer) create(id identity, fields object) (err error) {
 	case contractKind:
 		err = w.setContract(&record{identity: id}, fields)
 	case uniqueKind:
-		_, err = w.call(unique.Create.Operation, merged(fields, constraintName(id)))
+		_, err = w.call(unique.Create.Operation, merged(fields, constraintName(id), w.key(id)))
 	case ruleKind:
 		_, err = w.call(rules.Create.Operation, w.newRule(id, fields))
 	case roleKind:
@@ -99,9 +99,10 @@ func (r *record) wrote(output object) {
 	}
 }
 
-// restoreRole undoes the archiving of a role, whose name cannot be used again.
-func (w *writer) restoreRole(r *record) error {
-	newest := object{"entity": role.Entity, "id": r.name, "order": "-sequence", "limit": 1}
+// restoreRole undoes the archiving of a role, whose name cannot be used again. It sets the fields in the same batch, so
+// the holders never get its earlier permissions.
+func (w *writer) restoreRole(name string, fields object) error {
+	newest := object{"entity": role.Entity, "id": name, "order": "-sequence", "limit": 1}
 	history, err := w.call(temporal.History.Operation, newest)
 	if err != nil {
 		return err
@@ -113,13 +114,10 @@ func (w *writer) restoreRole(r *record) error {
 	}
 
 	before := number(int(asInteger(asObject(changes[0])["revision"]) - 1)).String()
-	rollback := object{"entity": role.Entity, "target": r.name, "at": before}
-	if _, err := w.call(temporal.Create.Operation, rollback); err != nil {
-		return err
-	}
-
-	output, err := w.call(role.Get.Operation, object{"name": r.name})
-	r.wrote(output)
+	_, err = w.batch([]step{
+		{temporal.Create.Operation, object{"entity": role.Entity, "target": name, "at": before}},
+		{role.Update.Operation, merged(fields, object{"name": name})},
+	})
 
 	return err
 }
