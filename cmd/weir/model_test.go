@@ -67,6 +67,13 @@ func TestOneModelInTwoClusters(t *testing.T) {
 		t.Errorf("production has the model\n%s\nwant the model of staging,\n%s", got, want)
 	}
 
+	pulled := writeModel(t, "earlier")
+	production.ok("model", "pull", "--to", pulled)
+	production.expect(2, "--adopt", "", "model", "pull", "--adopt", "--to", pulled)
+	if got, err := os.ReadFile(pulled); err != nil || !strings.Contains(string(got), "app: crm") {
+		t.Errorf("pull --to has written %q, %v; want the model", got, err)
+	}
+
 	changes := func() []string {
 		operations := production.ok(strings.Fields("audit entries --all --actor-id root -o csv --columns operation")...)
 
@@ -102,4 +109,33 @@ func TestModelWithoutANode(t *testing.T) {
 	p.expect(2, `"line":11`, "", "model", "check", wrong, "-o", "json")
 	p.expect(0, "write data.plan", "", "model", "check", wrong, "--strict=false")
 	p.expect(2, "line 11", "", "dev", "--model", wrong, "--listen", "127.0.0.1:0", "--until-eof")
+}
+
+func TestModelTypesReplaceAFileOnlyOnSuccess(t *testing.T) {
+	t.Parallel()
+
+	p := newProgram(t)
+	model := writeModel(t, crmModel)
+	private := writeModel(t, "earlier")
+	fresh := filepath.Join(t.TempDir(), "model.ts")
+	expectFile := func(path, want string, mode os.FileMode) {
+		t.Helper()
+		got, _ := os.ReadFile(path)
+		if info, err := os.Stat(path); err != nil || info.Mode() != mode || !strings.Contains(string(got), want) {
+			t.Errorf("%s has %q, %v; want %q and the mode %v", path, got, err, want, mode)
+		}
+	}
+
+	p.expect(2, "", "app: [", "model", "types", "-", "--lang", "typescript", "--to", private)
+	expectFile(private, "earlier", 0o600)
+
+	for path, mode := range map[string]os.FileMode{private: 0o600, fresh: 0o644} {
+		p.ok("model", "types", model, "--lang", "typescript", "--to", path)
+		expectFile(path, "phone?:", mode)
+	}
+
+	for _, wrong := range []string{"", t.TempDir(), model} {
+		p.expect(2, "--to", "", "model", "types", model, "--lang", "typescript", "--to", wrong)
+	}
+	expectFile(model, crmModel, 0o600)
 }

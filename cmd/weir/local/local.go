@@ -118,6 +118,32 @@ func Save(ctx context.Context, stdout io.Writer, to, name string, content func(c
 	return Unwritable(to, err)
 }
 
+// SaveText writes a text that is not secret to the place that the flag --to selects. A file keeps its permissions.
+func SaveText(ctx context.Context, stdout io.Writer, to string, text []byte) error {
+	info, missing := os.Stat(to)
+	switch {
+	case to == "-":
+		_, err := stdout.Write(text)
+		return err
+	case to == "" || (missing == nil && info.IsDir()):
+		return &failure.UsageError{Key: "--to", Problem: "must name a file", Fix: "for the standard output, omit it"}
+	case missing != nil:
+		return Unwritable(to, atomicfile.Write(to, text, 0o644))
+	case !info.Mode().IsRegular():
+		return Save(ctx, stdout, to, "", func(_ context.Context, w io.Writer) error {
+			_, err := w.Write(text)
+			return err
+		})
+	}
+
+	target, err := filepath.EvalSymlinks(to)
+	if err != nil {
+		return err
+	}
+
+	return Unwritable(to, atomicfile.Write(target, text, info.Mode().Perm()))
+}
+
 // Replace writes a file that only its owner can read, and that gets its name only if content succeeds.
 func Replace(ctx context.Context, path string, content func(context.Context, io.Writer) error) error {
 	ctx, stop := UntilHangup(ctx)

@@ -46,6 +46,11 @@ func (s *source) load(c *cobra.Command, name string) (*model.Model, error) {
 	return model.Load(c.Context(), model.Source{Name: name, Stdin: c.InOrStdin(), Getenv: s.getenv, Lenient: !s.strict})
 }
 
+// toFlag declares the flag for the file that a command writes.
+func toFlag(c *cobra.Command) *string {
+	return c.Flags().String("to", "-", "the file to write or replace on success, or - for the standard output")
+}
+
 // explain returns the error of a command for one of package model. status is the exit status for model.Problems.
 func explain(err error, status int) error {
 	problems, ok := errors.AsType[model.Problems](err)

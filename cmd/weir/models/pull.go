@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/weir-store/weir/cmd/weir/failure"
+	"github.com/weir-store/weir/cmd/weir/local"
 	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/core/fault"
@@ -18,12 +19,13 @@ func newPull(target *remote.Target) *cobra.Command {
 		Long: "Pull prints the model of an application as YAML, or with -o json as JSON. It includes the records that\n" +
 			"were made by hand. With --adopt, it first gives keys to the scopes and rules that the arguments name,\n" +
 			"so that an apply finds them.",
-		Example: "  weir model pull > model.yaml\n" +
+		Example: "  weir model pull --to model.yaml\n" +
 			"  weir model pull --app crm --adopt staff=scp_01890a5d0c1e7000a000000000000004",
 	}
 
 	app := c.Flags().String("app", "", "the application (default: the only one in the cluster)")
 	adopt := c.Flags().Bool("adopt", false, "give keys to the rules and to your scopes that the arguments name")
+	to := toFlag(c)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if *adopt != (len(args) > 0) {
 			return &failure.UsageError{
@@ -52,22 +54,18 @@ func newPull(target *remote.Target) *cobra.Command {
 
 		warn(c, pulled.Findings)
 
-		return printModel(c, target.Output, pulled)
+		render := pulled.YAML
+		if target.Output == output.JSON {
+			render = pulled.JSON
+		}
+
+		text, err := render()
+		if err != nil {
+			return err
+		}
+
+		return local.SaveText(c.Context(), c.OutOrStdout(), *to, text)
 	}
 
 	return c
-}
-
-func printModel(c *cobra.Command, format output.Format, pulled *model.Pulled) error {
-	render := pulled.YAML
-	if format == output.JSON {
-		render = pulled.JSON
-	}
-
-	text, err := render()
-	if err == nil {
-		_, err = c.OutOrStdout().Write(text)
-	}
-
-	return err
 }

@@ -2,12 +2,14 @@ package models
 
 import (
 	"maps"
+	"os"
 	"slices"
 
 	"github.com/spf13/cobra"
 
 	"github.com/weir-store/weir/cmd/weir/datatypes"
 	"github.com/weir-store/weir/cmd/weir/failure"
+	"github.com/weir-store/weir/cmd/weir/local"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/internal/model"
 )
@@ -19,8 +21,8 @@ func newTypes() *cobra.Command {
 		Use: "types FILE", Short: "Generate types for the data of a model",
 		Long: "Types prints one source file with the types of a model's objects. It needs no node.\n" +
 			"See weir docs show types.",
-		Example: "  weir model types model.yaml --lang typescript > model.ts\n" +
-			"  weir model types model.yaml --lang go --package crm > crm/model.go",
+		Example: "  weir model types model.yaml --lang typescript --to model.ts\n" +
+			"  weir model types model.yaml --lang go --package crm --to crm/model.go",
 	}
 
 	var options datatypes.Options
@@ -28,6 +30,7 @@ func newTypes() *cobra.Command {
 	c.Flags().StringVar(&options.Package, "package", "", "with --lang go: the name of the package (default: model)")
 	_ = c.RegisterFlagCompletionFunc("lang", // the flag exists
 		cobra.FixedCompletions(languages, cobra.ShellCompDirectiveNoFileComp))
+	to := toFlag(c)
 
 	// The types do not depend on mail templates, so a build needs none of their variables.
 	file := newSource(c)
@@ -38,6 +41,10 @@ func newTypes() *cobra.Command {
 			return &failure.UsageError{Key: "--lang", Problem: "must be typescript, python or go"}
 		}
 
+		if isSameFile(args[0], *to) {
+			return &failure.UsageError{Key: "--to", Problem: "names the model itself", Fix: "name another file"}
+		}
+
 		m, err := file.load(c, args[0])
 		if err != nil {
 			return explain(err, fault.ExitUsage)
@@ -46,14 +53,21 @@ func newTypes() *cobra.Command {
 		warn(c, m.Warnings)
 
 		text, err := datatypes.Generate(typesOf(m), options)
-		if err == nil {
-			_, err = c.OutOrStdout().Write(text)
+		if err != nil {
+			return err
 		}
 
-		return err
+		return local.SaveText(c.Context(), c.OutOrStdout(), *to, text)
 	}
 
 	return c
+}
+
+func isSameFile(a, b string) bool {
+	first, _ := os.Stat(a) // a missing file is not the same as any other
+	second, _ := os.Stat(b)
+
+	return os.SameFile(first, second)
 }
 
 func typesOf(m *model.Model) datatypes.Model {
