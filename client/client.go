@@ -42,6 +42,8 @@ type Client struct {
 	forwardedFor string
 	// returnsLimits ends a call at a response with the status 429.
 	returnsLimits bool
+	// handleFindings is the argument of WithFindingsHandler, or nil.
+	handleFindings func(context.Context, []op.GuardFinding)
 	// ownIncarnation is the incarnation in which versions were read. Clients that are derived for the same caller share it.
 	ownIncarnation *atomic.Pointer[string]
 }
@@ -124,11 +126,18 @@ func (c *Client) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
 	if f != nil {
 		return nil, f
 	}
+
 	q, err := c.request(full)
 	if err != nil {
 		return nil, err
 	}
-	return c.attempt(ctx, q)
+
+	reply, err := c.attempt(ctx, q)
+	if err == nil {
+		c.reportFindings(ctx, full, reply)
+	}
+
+	return reply, err
 }
 
 // route returns the canonical route of an operation.

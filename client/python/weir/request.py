@@ -28,6 +28,8 @@ class Response(NamedTuple):
 
     media_type: str
     content: bytes
+    #: The header Weir-Findings, which only a response without content has.
+    findings: str = ""
 
 
 class Pause(NamedTuple):
@@ -160,7 +162,7 @@ class Request:
         endpoint.keep(connection)
         if response.status >= 300:  # a redirect would send the token to another server
             raise read_problem(response.status, content, response.headers.get("Retry-After", ""), self.key)
-        return Response(response.headers.get_content_type(), content)
+        return Response(response.headers.get_content_type(), content, response.headers.get("Weir-Findings", ""))
 
     def _open(self, endpoint: Endpoint) -> Tuple[http.client.HTTPResponse, socket.socket]:
         connection = endpoint.connect(self.timeout)

@@ -5,16 +5,19 @@ from __future__ import annotations
 
 import datetime
 import functools
+import json
+import logging
 import os
 import re
 import urllib.parse
 import uuid
-from typing import Any, Callable, Dict, Iterator, Mapping, Optional, Sequence, Type, TypeVar, Union
+from typing import Any, Callable, Dict, Iterator, List, Mapping, Optional, Sequence, Type, TypeVar, Union
 
 from .errors import Problem, Unreachable
 from .options import checked
 from .pool import Incarnation, Pool, split_servers
 from .request import Request, Response
+from .schema import GuardFinding
 from .stream import Stream
 from .upload import UploadBody
 from .values import decode, encode, quote, text
@@ -27,6 +30,9 @@ OMIT: Any = type("Omit", (), {"__repr__": lambda self: "OMIT", "__bool__": lambd
 Self = TypeVar("Self", bound="Base")
 Members = Optional[Mapping[str, Any]]
 Body = Union[Members, UploadBody]
+FindingsHandler = Callable[[List[GuardFinding]], object]
+
+_log = logging.getLogger("weir")
 
 
 class Base:
@@ -47,6 +53,7 @@ class Base:
     forwarded_for: Optional[str] = None
     #: The branch of a client that in_branch has returned.
     branch_id: Optional[str] = None
+    _findings_handler: Optional[FindingsHandler] = None
 
     @checked
     def __init__(
@@ -115,6 +122,13 @@ class Base:
     def for_visitor(self: Self, address: str) -> Self:
         """Return a client whose option forwarded_for is an IP address."""
         return self._derive(forwarded_for=_required("address", address))
+
+    def with_findings_handler(self: Self, handler: FindingsHandler) -> Self:
+        """Return a client that passes the findings of a successful call without a result, such as object.delete, to a
+        plain function. Without a handler, the logger weir gets them."""
+        derived = self._derive()
+        derived._findings_handler = handler
+        return derived
 
     def at(self: Self, revision_or_time: Union[int, str, datetime.datetime]) -> Self:
         """Return a client that reads an earlier state, with current permissions. Its commands fail."""
@@ -230,11 +244,19 @@ class Base:
 
     def _result(self, response: Response, raw: bool) -> Any:
         """Return the content of a response: JSON, bytes, or None."""
+        if response.findings:
+            self._report(response.findings)
         if raw:
             return response.content
         if not response.content:
             return None
         return decode(response.content, self.decimals) if response.media_type == "application/json" else response.content
+
+    def _report(self, findings: str) -> None:
+        try:
+            (self._findings_handler or _log_findings)(json.loads(findings))
+        except Exception:  # the call has succeeded
+            _log.exception("failed to report findings")
 
 
 class Connection(Base):
@@ -258,6 +280,11 @@ class Connection(Base):
 
     def __exit__(self, *error: object) -> None:
         self.close()
+
+
+def _log_findings(findings: List[GuardFinding]) -> None:
+    for finding in findings:
+        _log.warning("%s: %s; %s", finding["code"], finding["detail"], finding["fix"])
 
 
 def _names_version(input: object) -> bool:

@@ -53,6 +53,24 @@ test("an unknown option is named with the one that is meant, before any request"
     assert.throws(() => middleware({ optionalPath: ["/"] }), /no option optionalPath;/);
 });
 
+test("a deletion reports its findings", async (t) => {
+    const alice = await user();
+    const notes = [];
+    for (let i = 0; i < 3; i++) notes.push((await alice.object.create({ type: "cited", data: {} })).id);
+    await alice.object.create({ type: "citation", data: { on: notes } });
+    await root.contract.set("citation", { schema: {}, references: [{ path: "data.on", type: "cited", on_delete: "restrict" }] });
+    const [warn, error] = ["warn", "error"].map((name) => t.mock.method(console, name, () => undefined).mock);
+
+    const found = [];
+    assert.equal(await alice.withFindingsHandler((findings) => found.push(...findings)).object.delete(notes[0]), undefined);
+    assert.deepEqual(found.map(({ code }) => code), ["referrers-ignored"]);
+
+    await alice.object.delete(notes[1]);
+    await alice.withFindingsHandler(assert.fail).object.delete(notes[2]);
+    assert.deepEqual([warn.callCount(), error.callCount()], [1, 1]);
+    assert.match(warn.calls[0].arguments[0], /referrers-ignored/);
+});
+
 test("a resource that was read can be the input of a call about it", async () => {
     const alice = await user();
     const note = await alice.object.create({ type: "note", data: { v: 1 } });

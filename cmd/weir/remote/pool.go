@@ -1,6 +1,7 @@
 package remote
 
 import (
+	"context"
 	"strings"
 	"sync"
 
@@ -54,6 +55,7 @@ func (p *Pool) Dial(e Endpoint) (op.Runner, error) {
 	}
 
 	c = c.WithToken(e.Token).ActingAs(e.ActAs).Under(e.Impersonation).InOrg(e.Org)
+	c = c.WithFindingsHandler(func(context.Context, []op.GuardFinding) {}) // commands print them from the reply
 	if e.Branch != "" {
 		c = c.InBranch(e.Branch)
 	}

@@ -49,6 +49,25 @@ def test_modify_takes_its_condition_as_if_(alice):
     assert refused.value.code == "precondition-failed"
 
 
+def test_delete_reports_findings(node, alice, caplog):
+    notes = [alice.object.create(type="cited", data={})["id"] for _ in range(4)]
+    alice.object.create(type="citation", data={"on": notes})
+    restrict = {"path": "data.on", "type": "cited", "on_delete": "restrict"}
+    node.root.contract.set("citation", schema={}, references=[restrict])
+
+    found = []
+    handled = alice.with_findings_handler(found.extend)
+    assert handled.object.delete(notes[0]) is None
+    asyncio.run(weir.AsyncClient.from_client(handled).object.delete(notes[1]))
+    assert [finding["code"] for finding in found] == ["referrers-ignored"] * 2 and not caplog.text
+
+    alice.object.delete(notes[2])
+    assert f"referrers-ignored: {notes[2]} is deleted" in caplog.text
+
+    alice.with_findings_handler(lambda findings: 1 / 0).object.delete(notes[3])
+    assert "ZeroDivisionError" in caplog.text
+
+
 def test_lost_response_has_one_effect(relay, alice):
     relay.lose = 2
     weir.Client(relay.url, alice.token).object.create(type="note", data={})
