@@ -49,6 +49,8 @@ func buildType(t Type, lang language) (*objectType, error) {
 		return nil, err
 	}
 
+	resolveReferences(root)
+
 	b := &builder{language: lang, prefix: exported(t.Name), root: root, marks: marksOf(t), byKey: map[string]*record{}}
 	b.draft = root.get("$schema").text()
 
@@ -194,7 +196,12 @@ func (b *builder) addObjects(s *shape, objects union, p place) {
 	}
 
 	for _, t := range declared {
-		if r := b.record(union{t}, p); !slices.Contains(s.records, r) {
+		alternative := p
+		if len(declared) > 1 {
+			alternative.name += pascal(b.discriminator(t))
+		}
+
+		if r := b.record(union{t}, alternative); !slices.Contains(s.records, r) {
 			s.records = append(s.records, r)
 		}
 	}
@@ -207,6 +214,16 @@ func (b *builder) addObjects(s *shape, objects union, p place) {
 		}
 		s.values = b.rest(values, nil, p)
 	}
+}
+
+// discriminator returns the value of the first field of an object that can have only one, or "".
+func (b *builder) discriminator(t term) string {
+	for _, x := range b.properties(t) {
+		if values, _ := b.values(slices.Concat(x.schemas...)); len(values) == 1 {
+			return values[0].text()
+		}
+	}
+	return ""
 }
 
 // keepsApart reports whether each alternative of an object gets its own type.

@@ -73,7 +73,10 @@ func expect(t *testing.T, typ datatypes.Type, want ...string) {
 func TestFieldTypes(t *testing.T) {
 	const (
 		raw  = "json.RawMessage"
-		defs = `{"a/b c":{"type":"string"},"n":{"$anchor":"n","type":"integer"},"loop":{"$ref":"#/$defs/loop"}}`
+		defs = `{"a/b c":{"type":"string"},"n":{"$anchor":"n","type":"integer"},"loop":{"$ref":"#/$defs/loop"},
+			"bundled":{"$id":"lib/a.json","$ref":"b.json#/$defs/n"},
+			"b":{"$id":"lib/b.json","$defs":{"n":{"type":"boolean"}}},
+			"urn":{"$id":"urn:x:y","$ref":"#/$defs/n","$defs":{"n":{"type":"string"}}}}`
 	)
 
 	for schema, want := range map[string][3]string{
@@ -95,11 +98,14 @@ func TestFieldTypes(t *testing.T) {
 		`{"$ref":"#n"}`:                    {"number", "int", "int64"},
 		`{"$ref":"#/$defs/loop"}`:          {"unknown", "object", raw},
 		`{"$ref":"other.json#/$defs/n"}`:   {"unknown", "object", raw},
+		`{"$ref":"lib/a.json"}`:            {"boolean", "bool", "bool"},
+		`{"$ref":"urn:x:y"}`:               {"string", "str", "string"},
 		`{"anyOf":[{"const":"a"},{}]}`:     {"unknown", "object", raw},
 		`{"type":"string","enum":["a",1]}`: {`"a"`, `t.Literal["a"]`, "TV"},
 
 		`{"type":"integer","maximum":9223372036854775807}`: {"number", "int", "int64"},
 		`{"allOf":[{"type":"number"},{"type":"integer"}]}`: {"number", "int", "int64"},
+		`{"anyOf":[{"not":{}},{"type":"string"}]}`:         {"string", "str", "string"},
 		`{"anyOf":[{"const":"a"},{"type":"string"}]}`:      {"string", "str", "string"},
 		`{"additionalProperties":{"type":["null","integer"]}}`: {
 			"{ [name: string]: number | null }", "t.Dict[str, t.Union[int, None]]", "map[string]*int64",
@@ -125,6 +131,39 @@ func TestObjects(t *testing.T) {
 	} {
 		expect(t, datatypes.Type{Schema: []byte(schema)}, "export type "+want)
 	}
+}
+
+func TestAlternatives(t *testing.T) {
+	tagged := `{"oneOf":[{"required":["a"],"properties":{"a":{},"kind":{"const":"card"}}},
+		{"required":["b"],"properties":{"b":{},"kind":{"const":"bank"}}}]}`
+	expect(t, datatypes.Type{Schema: []byte(tagged)}, "T = TCard | TBank;", "T = t.Union[TCard, TBank]")
+
+	// {"a":1} fits the second alternative.
+	withMap := `{"anyOf":[{"properties":{"a":{"type":"string"}}},{"additionalProperties":{"type":"integer"}}]}`
+	expect(t, datatypes.Type{Schema: []byte(withMap)},
+		"TPatch = { a?: bigint | number | string |", `"a": NotRequired[t.Union[int, str, None]]`, " A json.RawMessage ")
+}
+
+func TestConstantsKeepTheirSigns(t *testing.T) {
+	schema := []byte(`{"properties":{"v":{"enum":["A-","A+","A","<=","-1","in-use"]}}}`)
+	expect(t, datatypes.Type{Schema: schema}, "", "", `( TVAMinus TV = "A-" TVAPlus TV = "A+" TVA TV = "A" `+
+		`TVLessEqual TV = "<=" TVMinus1 TV = "-1" TVInUse TV = "in-use" )`)
+}
+
+func TestRenamedNestedFields(t *testing.T) {
+	moved := datatypes.Type{
+		Schema:  []byte(`{"properties":{"iban":{},"bic":{}}}`),
+		Renamed: map[string]string{"data.bank.iban": "data.iban", "data.bank.bic": "data.bic"},
+	}
+	expect(t, moved, "*/ bank?: null | undefined; };", `"bank": NotRequired[None], }`, " Bank Optional[")
+
+	// Only one use of the definition has the old name.
+	shared := datatypes.Type{
+		Schema: []byte(`{"properties":{"office":{"$ref":"#/$defs/a"},"home":{"$ref":"#/$defs/a"}},
+			"$defs":{"a":{"properties":{"zip":{},"code":{}}}}}`),
+		Renamed: map[string]string{"data.home.zip": "data.home.code"},
+	}
+	expect(t, shared, "TA = { zip?: unknown; code?: unknown; }; export type TA2 = { /** @deprecated")
 }
 
 func TestHiddenPaths(t *testing.T) {

@@ -14,7 +14,7 @@ func (e *expander) unconditional(start term) (all term) {
 		all = append(all, n)
 
 		if n.hasAny("$ref") {
-			pending = append(pending, n.referenced())
+			pending = append(pending, n.referenced)
 		}
 		pending = append(pending, n.get("allOf").all()...)
 

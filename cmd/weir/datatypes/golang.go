@@ -238,7 +238,7 @@ func (g *goFile) enum(s *shape) {
 
 	g.printf("\ntype %s string\n\nconst (\n", name)
 	for _, value := range s.literals {
-		constant := g.names.claim(name + cmp.Or(pascal(fmt.Sprint(value)), "Value"))
+		constant := g.names.claim(name + cmp.Or(pascal(spellSigns(fmt.Sprint(value))), "Value"))
 		g.printf("%s %s = %q\n", constant, name, value)
 	}
 	g.printf(")\n")

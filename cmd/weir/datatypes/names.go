@@ -59,6 +59,22 @@ func pascal(name string) string {
 	return norm.NFKC.String(b.String())
 }
 
+var signs = strings.NewReplacer(
+	"+", " plus ", "#", " sharp ", "*", " star ", "<", " less ", ">", " greater ", "=", " equal ", "!", " not ")
+
+// spellSigns replaces the signs that distinguish values such as A+ and A-. With numbers in their place, the meaning of
+// a constant would depend on the order of the values.
+func spellSigns(value string) string {
+	if rest, ok := strings.CutPrefix(value, "-"); ok {
+		value = "minus " + rest
+	}
+	if rest, ok := strings.CutSuffix(value, "-"); ok {
+		value = rest + " minus"
+	}
+
+	return signs.Replace(value)
+}
+
 // exported returns an identifier that begins with a capital letter: 2fa becomes X2fa.
 func exported(name string) string {
 	converted := pascal(name)

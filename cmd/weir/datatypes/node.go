@@ -4,12 +4,8 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
-	"net/url"
 	"slices"
 	"strconv"
-	"strings"
-
-	"github.com/weir-store/weir/core/canon"
 )
 
 // node is a JSON value in a schema, with its members in written order. Its methods accept nil for an absent value.
@@ -24,6 +20,8 @@ type node struct {
 	parent   *node
 	// name is the name under which the parent has the node.
 	name string
+	// referenced is the target of the $ref of a schema, or nil unless it is in the same document.
+	referenced *node
 }
 
 // parse returns the root of a JSON text.
@@ -72,7 +70,13 @@ func (n *node) isObject() bool { return n != nil && n.token == json.Delim('{') }
 
 func (n *node) isArray() bool { return n != nil && n.token == json.Delim('[') }
 
-func (n *node) isFalse() bool { return n != nil && n.token == false }
+// isFalse reports whether a schema accepts no value. Generators such as Zod's write that as {"not": {}}.
+func (n *node) isFalse() bool {
+	if not := n.get("not"); not != nil {
+		return not.token == true || (not.isObject() && not.children == nil)
+	}
+	return n != nil && n.token == false
+}
 
 // get returns a member of an object, or an item of an array by the text of its index.
 func (n *node) get(name string) *node {
@@ -110,52 +114,4 @@ func (n *node) definitionName() string {
 		return ""
 	}
 	return n.name
-}
-
-// startsResource reports whether the references in a schema are relative to it.
-func (n *node) startsResource() bool {
-	id := n.get("$id").text()
-	return n.parent == nil || (id != "" && !strings.HasPrefix(id, "#"))
-}
-
-// referenced returns the target of the $ref of a schema, or nil unless it is in the same resource.
-func (n *node) referenced() *node {
-	target := n
-	for !target.startsResource() {
-		target = target.parent
-	}
-
-	base, fragment, _ := strings.Cut(n.get("$ref").text(), "#")
-	fragment, err := url.PathUnescape(fragment)
-	if err != nil || (base != "" && base != strings.TrimSuffix(target.get("$id").text(), "#")) {
-		return nil
-	}
-
-	if fragment != "" && !strings.HasPrefix(fragment, "/") {
-		return target.anchored(fragment)
-	}
-
-	for _, token := range strings.Split(fragment, "/")[1:] {
-		target = target.get(canon.PointerName(token))
-	}
-
-	return target
-}
-
-// anchored returns the schema with an anchor, or nil.
-func (n *node) anchored(anchor string) *node {
-	if n.get("$anchor").text() == anchor || n.get("$id").text() == "#"+anchor {
-		return n
-	}
-
-	for _, child := range n.children {
-		if child.startsResource() {
-			continue
-		}
-		if found := child.anchored(anchor); found != nil {
-			return found
-		}
-	}
-
-	return nil
 }

@@ -30,13 +30,14 @@ func (b *builder) record(objects union, p place) *record {
 			r.fields = append(r.fields, f)
 		}
 	}
-	if p.use == patch || (p.use == read && !b.language.keepsRest) {
-		r.fields = append(r.fields, formerFields(properties, p)...)
-	}
 
 	p.name += "Value"
 	if rest := b.rest(furtherFields(objects), properties, p); !rest.isEmpty() {
 		r.rest = rest
+	}
+
+	if p.use == patch || (p.use == read && !b.language.keepsRest) {
+		r.addFormerFields(p)
 	}
 
 	return r
@@ -57,8 +58,15 @@ func furtherFields(objects union) (values union) {
 func (b *builder) merged(objects union) (all []*property) {
 	byName := map[string]*property{}
 	requiredBy := map[string]int{}
+	var inMaps union // an alternative without declared fields can have any of them
 	for _, t := range objects {
-		for _, x := range b.properties(t) {
+		properties := b.properties(t)
+		if len(properties) == 0 {
+			values, _ := t.undeclared()
+			inMaps = append(inMaps, values...)
+		}
+
+		for _, x := range properties {
 			if x.required {
 				requiredBy[x.name]++
 			}
@@ -74,7 +82,7 @@ func (b *builder) merged(objects union) (all []*property) {
 
 	for _, x := range all {
 		x.required = requiredBy[x.name] == len(objects)
-		x.schemas = x.schemas.distinct()
+		x.schemas = append(x.schemas, inMaps...).distinct()
 	}
 
 	return all
@@ -118,23 +126,31 @@ func (b *builder) isOptional(x *property, p place) bool {
 	return hidden
 }
 
-// formerFields returns the old names of fields that the schema no longer declares. Stored objects can have them, and
-// a patch can remove them.
-func formerFields(declared []*property, p place) (fields []field) {
+// addFormerFields adds the old names of fields that the schema no longer declares, and the objects that fields have
+// moved out of. Stored objects can have them, and a patch can remove them.
+func (r *record) addFormerFields(p place) {
 	for _, m := range p.marks {
-		if m.kind != renamed || len(m.path) != 1 {
+		if m.kind != renamed {
 			continue
 		}
 
 		name := m.path[0].Name
-		if slices.ContainsFunc(declared, func(x *property) bool { return x.name == name }) {
+		if slices.ContainsFunc(r.fields, func(x field) bool { return x.name == name }) {
 			continue
 		}
 
-		s := &shape{unknown: p.use == read, scalars: null}
-		fields = append(fields, field{name: name, shape: s, optional: true, deprecated: m.deprecation()})
+		f := field{name: name, shape: &shape{unknown: p.use == read, scalars: null}, optional: true}
+		switch {
+		case len(m.path) == 1:
+			f.deprecated = m.deprecation()
+		case r.rest == nil: // otherwise it is one of the further fields
+			f.deprecated = "A field in it was moved to " + m.value + "."
+		default:
+			continue
+		}
+
+		r.fields = append(r.fields, f)
 	}
-	return fields
 }
 
 // description returns the documentation of a value.

@@ -122,7 +122,7 @@ func (r *record) signature(classes map[*record]int) string {
 	var b strings.Builder
 	fmt.Fprint(&b, classes[r], r.rest != nil)
 	for _, f := range r.fields {
-		fmt.Fprintf(&b, "%q%v", f.name, f.optional)
+		fmt.Fprintf(&b, "%q%v%q", f.name, f.optional, f.deprecated)
 	}
 
 	r.each(func(s *shape) {

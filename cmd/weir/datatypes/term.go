@@ -72,7 +72,7 @@ func (e *expander) extend(t term, n *node, depth int) union {
 	}
 
 	if n.hasAny("$ref") {
-		target := n.referenced()
+		target := n.referenced
 		if target == nil {
 			return union{{opaque}}
 		}
