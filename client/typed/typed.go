@@ -20,10 +20,10 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
-// Type is a generated object type, with the Go types of its data as they are read, created, updated and patched.
-type Type[D, C, U, P any] interface {
+// Type is a generated object type, with the Go types of its data as they are read, and for each kind of write.
+type Type[D, C, U, P, M any] interface {
 	Name() string
-	Shapes() (D, C, U, P)
+	Shapes() (D, C, U, P, M)
 }
 
 // Reference is a generated type for the IDs of objects with the data D.
@@ -59,18 +59,18 @@ func (e *MisfitError) Error() string {
 func (e *MisfitError) Unwrap() error { return e.Err }
 
 // Objects has the operations on the objects of one type.
-type Objects[D, C, U, P any] struct {
+type Objects[D, C, U, P, M any] struct {
 	runner op.Runner
 	name   string
 }
 
 // Of returns the operations on the objects of a type.
-func Of[D, C, U, P any](r op.Runner, t Type[D, C, U, P]) Objects[D, C, U, P] {
-	return Objects[D, C, U, P]{runner: r, name: t.Name()}
+func Of[D, C, U, P, M any](r op.Runner, t Type[D, C, U, P, M]) Objects[D, C, U, P, M] {
+	return Objects[D, C, U, P, M]{runner: r, name: t.Name()}
 }
 
 // Create calls object.create.
-func (o Objects[D, C, U, P]) Create(ctx context.Context, data C, in objects.CreateInput) (_ Object[D], err error) {
+func (o Objects[D, C, U, P, M]) Create(ctx context.Context, data C, in objects.CreateInput) (_ Object[D], err error) {
 	in.Type = o.name
 	if in.Data, err = json.Marshal(data); err != nil {
 		return Object[D]{}, err
@@ -79,12 +79,12 @@ func (o Objects[D, C, U, P]) Create(ctx context.Context, data C, in objects.Crea
 }
 
 // Get calls object.get. An object of another type is not found.
-func (o Objects[D, C, U, P]) Get(ctx context.Context, in objects.GetInput) (Object[D], error) {
+func (o Objects[D, C, U, P, M]) Get(ctx context.Context, in objects.GetInput) (Object[D], error) {
 	return o.result(o.find(ctx, in))
 }
 
 // find reads an object without decoding it, so that a write can mend one that does not fit.
-func (o Objects[D, C, U, P]) find(ctx context.Context, in objects.GetInput) (objects.Object, error) {
+func (o Objects[D, C, U, P, M]) find(ctx context.Context, in objects.GetInput) (objects.Object, error) {
 	found, err := objects.Get.Call(ctx, o.runner, in)
 	if err == nil && found.Type != o.name {
 		err = fault.New(fault.NotFound, "the object is not of the type %s", o.name)
@@ -93,7 +93,7 @@ func (o Objects[D, C, U, P]) find(ctx context.Context, in objects.GetInput) (obj
 }
 
 // Update calls object.update, after a Get that checks the type.
-func (o Objects[D, C, U, P]) Update(ctx context.Context, data U, in objects.UpdateInput) (_ Object[D], err error) {
+func (o Objects[D, C, U, P, M]) Update(ctx context.Context, data U, in objects.UpdateInput) (_ Object[D], err error) {
 	if _, err := o.find(ctx, objects.GetInput{ID: in.ID}); err != nil {
 		return Object[D]{}, err
 	}
@@ -105,7 +105,7 @@ func (o Objects[D, C, U, P]) Update(ctx context.Context, data U, in objects.Upda
 }
 
 // Patch calls object.patch, after a Get that checks the type.
-func (o Objects[D, C, U, P]) Patch(ctx context.Context, patch P, in objects.PatchInput) (_ Object[D], err error) {
+func (o Objects[D, C, U, P, M]) Patch(ctx context.Context, patch P, in objects.PatchInput) (_ Object[D], err error) {
 	if _, err := o.find(ctx, objects.GetInput{ID: in.ID, AllData: in.AllData}); err != nil {
 		return Object[D]{}, err
 	}
@@ -116,8 +116,33 @@ func (o Objects[D, C, U, P]) Patch(ctx context.Context, patch P, in objects.Patc
 	return o.result(objects.Patch.Call(ctx, o.runner, in))
 }
 
+// Modify calls object.modify, after a Get that checks the type. It sets the parts that change has in the input.
+func (o Objects[D, C, U, P, M]) Modify(ctx context.Context, change M, in objects.ModifyInput) (Object[D], error) {
+	var parts map[string]op.JSON
+	encoded, err := json.Marshal(change)
+	if err == nil {
+		err = json.Unmarshal(encoded, &parts)
+	}
+	if err != nil {
+		return Object[D]{}, err
+	}
+
+	inputs := map[string]*op.JSON{"set": &in.Set, "add": &in.Add, "insert": &in.Insert, "remove": &in.Remove}
+	for name, input := range inputs {
+		if parts[name] != nil {
+			*input = parts[name]
+		}
+	}
+
+	if _, err := o.find(ctx, objects.GetInput{ID: in.ID, AllData: in.AllData}); err != nil {
+		return Object[D]{}, err
+	}
+
+	return o.result(objects.Modify.Call(ctx, o.runner, in))
+}
+
 // Upsert calls object.upsert, and reports whether the object existed.
-func (o Objects[D, C, U, P]) Upsert(
+func (o Objects[D, C, U, P, M]) Upsert(
 	ctx context.Context, data C, in portable.UpsertInput,
 ) (object Object[D], existing bool, err error) {
 	in.Type = o.name
@@ -132,7 +157,7 @@ func (o Objects[D, C, U, P]) Upsert(
 }
 
 // List calls object.list.
-func (o Objects[D, C, U, P]) List(ctx context.Context, in objects.ListInput) (page Page[D], err error) {
+func (o Objects[D, C, U, P, M]) List(ctx context.Context, in objects.ListInput) (page Page[D], err error) {
 	in.Type = o.name
 	page.Page, err = objects.List.Call(ctx, o.runner, in)
 
@@ -148,7 +173,7 @@ func (o Objects[D, C, U, P]) List(ctx context.Context, in objects.ListInput) (pa
 }
 
 // All iterates over the items of all pages of a list. It continues after a MisfitError, and ends after any other error.
-func (o Objects[D, C, U, P]) All(ctx context.Context, in objects.ListInput) iter.Seq2[Object[D], error] {
+func (o Objects[D, C, U, P, M]) All(ctx context.Context, in objects.ListInput) iter.Seq2[Object[D], error] {
 	in.Type = o.name
 	return func(yield func(Object[D], error) bool) {
 		for item, err := range client.Pages(ctx, o.runner, objects.List, in) {
@@ -172,7 +197,7 @@ func Included[D any, R Reference[D]](included *map[urn.ID]objects.Object, id R) 
 	return object, misfit == nil
 }
 
-func (o Objects[D, C, U, P]) result(raw objects.Object, err error) (Object[D], error) {
+func (o Objects[D, C, U, P, M]) result(raw objects.Object, err error) (Object[D], error) {
 	if err != nil {
 		return Object[D]{}, err
 	}

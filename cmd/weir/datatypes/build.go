@@ -63,6 +63,7 @@ func buildType(t Type, lang language) (*objectType, error) {
 		built.shapes[u] = b.data(u)
 	}
 	deduplicate(b.records, built.shapes[:])
+	built.shapes[modify] = b.modification(built.shapes[patch])
 
 	return built, nil
 }

@@ -166,6 +166,18 @@ func TestRenamedNestedFields(t *testing.T) {
 	expect(t, shared, "TA = { zip?: unknown; code?: unknown; }; export type TA2 = { /** @deprecated")
 }
 
+func TestModify(t *testing.T) {
+	schema := []byte(`{"properties":{"s":{"type":"string"},"self":{"$ref":"#"},
+		"a-b":{"properties":{"n":{"type":"integer"}}},
+		"list":{"items":{"required":["n"],"properties":{"n":{"type":"integer"}}}}}}`)
+
+	expect(t, datatypes.Type{Schema: schema},
+		"TModifyAdd = { \"data.`a-b`.n\"?: bigint | number | undefined; }",
+		`"TModifyLists", { "data.list": NotRequired[t.List[TList]], }`,
+		"type TModify struct { Set *TPatch ")
+	expect(t, datatypes.Type{}, "add?: { [name: string]: bigint | number }")
+}
+
 func TestHiddenPaths(t *testing.T) {
 	schema := []byte(`{"required":["v"],"properties":{"v":{"items":{"type":"integer"}}}}`)
 	renamed := map[string]string{"data.a": "data.b", "data.b": "data.v"}
@@ -210,19 +222,22 @@ func TestOutputIsDeterministic(t *testing.T) {
 	}
 }
 
-// TestExponentialSchemas has 2^40 alternatives in one schema, and as many nested types in another.
+// TestExponentialSchemas has 2^40 alternatives in one schema, and as many nested types or paths in others.
 func TestExponentialSchemas(t *testing.T) {
-	var choices, levels []string
+	var choices, levels, records []string
 	for i := range 40 {
 		choices = append(choices, fmt.Sprintf(`{"anyOf":[{"properties":{"a%d":{}}},{"properties":{"b%[1]d":{}}}]}`, i))
 		next := fmt.Sprintf(`{"$ref":"#/$defs/d%d"}`, i+1)
 		levels = append(levels, fmt.Sprintf(`"d%d":{"items":%s,"additionalProperties":%[2]s}`, i, next))
+		records = append(records, fmt.Sprintf(`"d%d":{"properties":{"a":%s,"b":%[2]s,"n":{}}}`, i, next))
 	}
 
 	expect(t, datatypes.Type{Schema: []byte(`{"allOf":[` + strings.Join(choices, ",") + `]}`)},
 		"T = { [name: string]: unknown }")
 	expect(t, datatypes.Type{Schema: []byte(`{"$ref":"#/$defs/d0","$defs":{` + strings.Join(levels, ",") + `}}`)},
 		"T = { [name: string]: Array<")
+	expect(t, datatypes.Type{Schema: []byte(`{"$ref":"#/$defs/d0","$defs":{` + strings.Join(records, ",") + `}}`)},
+		`"data.b.b.n"?:`)
 }
 
 func TestErrors(t *testing.T) {

@@ -20,8 +20,8 @@ type objectType struct {
 	name       string
 	references []Reference
 	// shapes has the shape of the data for each use, and identifiers its name.
-	shapes      [patch + 1]*shape
-	identifiers [patch + 1]string
+	shapes      [modify + 1]*shape
+	identifiers [modify + 1]string
 	// records are the named types. Each follows those that it contains, unless they are recursive.
 	records []*record
 }
@@ -55,7 +55,7 @@ func (f *file) nameTypes() {
 	}
 
 	for _, t := range f.types {
-		for u := update; u <= patch; u++ {
+		for u := update; u <= modify; u++ {
 			t.identifiers[u] = f.names.claim(t.identifiers[read] + suffixes[u])
 		}
 	}

@@ -66,8 +66,8 @@ func (g *goFile) objectType(t *objectType, variable string) {
 	data := t.identifiers[read]
 
 	g.printf("\n// %s selects its objects in typed.Of.\n", variable)
-	g.printf("var %s = ObjectType[%s, %s, %s, %s]{%s}\n",
-		variable, data, t.identifiers[create], t.identifiers[update], t.identifiers[patch], quoted)
+	g.printf("var %s = ObjectType[%s, %s, %s, %s, %s]{%s}\n", variable,
+		data, t.identifiers[create], t.identifiers[update], t.identifiers[patch], t.identifiers[modify], quoted)
 	g.printf("\n// %[1]s is a reference to an object of %[2]s.\ntype %[1]s string\n", id, variable)
 	g.printf("\n// Target returns the type of the object, for typed.Included.\n")
 	g.printf("func (%s) Target() (name string, data %s) { return %s, data }\n", id, data, quoted)

@@ -68,11 +68,8 @@ func (p pythonFile) withImports() []byte {
 	}
 
 	p.printf("import weir\n")
-	switch {
-	case len(p.defined) > 0:
+	if len(p.types) > 0 {
 		p.printf("import weir.typed\nfrom weir.typeddict import NotRequired, TypedDict\n")
-	case len(p.types) > 0:
-		p.printf("import weir.typed\nfrom weir.typeddict import NotRequired\n")
 	}
 
 	p.printf("%s", body)
@@ -209,8 +206,10 @@ func (p pythonFile) model(class, client, objects string) {
 	attributes := newNames()
 	for _, t := range p.types {
 		name := p.responses[t]
+		parts := t.shapes[modify].onlyRecord()
 		arguments := []string{
 			t.identifiers[create], t.identifiers[update], t.identifiers[patch],
+			p.typeOf(parts.field("add").shape), p.typeOf(parts.field("insert").shape),
 			name.object, name.result, name.page, name.written, name.upserted,
 		}
 		p.printf("        self.%s = weir.typed.%s[\n            %s\n        ](client, %s)\n",

@@ -135,7 +135,7 @@ func (r *record) addFormerFields(p place) {
 		}
 
 		name := m.path[0].Name
-		if slices.ContainsFunc(r.fields, func(x field) bool { return x.name == name }) {
+		if r.field(name) != nil {
 			continue
 		}
 

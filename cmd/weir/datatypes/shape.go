@@ -15,10 +15,12 @@ const (
 	update
 	create
 	patch
+	// modify has the parts of object.modify. It is derived from patch.
+	modify
 )
 
 // suffixes end the names of the types for each use.
-var suffixes = [...]string{read: "", update: "Update", create: "Create", patch: "Patch"}
+var suffixes = [...]string{read: "", update: "Update", create: "Create", patch: "Patch", modify: "Modify"}
 
 // shape is the set of values that a field can have, in terms that all languages share.
 type shape struct {
@@ -107,6 +109,14 @@ func (s *shape) each(visit func(*shape)) {
 		s.items.each(visit)
 		s.values.each(visit)
 	}
+}
+
+// field returns the field with a name, or nil.
+func (r *record) field(name string) *field {
+	if i := slices.IndexFunc(r.fields, func(f field) bool { return f.name == name }); i >= 0 {
+		return &r.fields[i]
+	}
+	return nil
 }
 
 // each calls visit for the shapes of a record, without entering other records.

@@ -11,6 +11,9 @@ import (
 	"github.com/weir-store/weir/core/canon"
 )
 
+// tsMembers name the uses in the interface Model.
+var tsMembers = [...]string{read: "data", update: "update", create: "create", patch: "patch", modify: "modify"}
+
 // writeTypeScript writes only types. They import nothing, so the file does not depend on the place of the client.
 func writeTypeScript(f *file) ([]byte, error) {
 	f.nameRecords()
@@ -20,7 +23,7 @@ func writeTypeScript(f *file) ([]byte, error) {
 	f.printf("export interface Model {\n")
 	for _, t := range f.types {
 		f.printf("    %s: {\n", tsKey(t.name))
-		for u, member := range []string{read: "data", update: "update", create: "create", patch: "patch"} {
+		for u, member := range tsMembers {
 			f.printf("        %s: %s;\n", member, t.identifiers[u])
 		}
 

@@ -23,7 +23,7 @@ var pythonTemplates = template.Must(template.New("python").Funcs(template.FuncMa
 	"target": pythonTarget, "argumentType": argumentType,
 	"type":   pythonTypes("", "schema.").of,
 	"member": member, "shapes": shapes, "comment": comment,
-	"typedMethods": typedMethods, "untypedMembers": untypedMembers,
+	"typedMethods": typedMethods, "batchMethods": batchMethods, "untypedMembers": untypedMembers,
 	"flavor": func(d *document, async bool) flavor { return flavor{d, async} },
 }).ParseFS(sources.Files, "weir/*.tmpl"))
 

@@ -10,6 +10,8 @@ type typedMethod struct {
 	*operation
 	// content is the type variable for the data or the patch, and Result the one for the response.
 	content, Result string
+	// inBatch selects the method of weir.typed.BatchItems.
+	inBatch bool
 }
 
 // typedMethods returns the methods for the types of a model.
@@ -25,8 +27,20 @@ func typedMethods(d *document) []typedMethod {
 		method("count", "", "schema.Counted"),
 		method("update", "Update", "Object"),
 		method("patch", "Patch", "Patched"),
+		method("modify", "Patch", "Object"),
 		method("upsert", "Create", "Upserted"),
 	}
+}
+
+// batchMethods returns the methods that build the items of a batch.
+func batchMethods(d *document) (all []typedMethod) {
+	for _, m := range typedMethods(d) {
+		if m.content != "" {
+			m.inBatch = true
+			all = append(all, m)
+		}
+	}
+	return all
 }
 
 // ByID reports whether the operation names an object, and not its type.
@@ -34,31 +48,68 @@ func (m typedMethod) ByID() bool {
 	return slices.ContainsFunc(m.InPath(), func(p parameter) bool { return p.Name == "id" })
 }
 
-// Arguments returns the declarations of the arguments. It omits those with which a response can lack required fields.
+// options returns the parameters other than the ID and the type. It omits those with which a response can lack
+// required fields.
+func (m typedMethod) options() []parameter {
+	all := m.Named()
+	if m.inBatch {
+		all = slices.Concat(m.InBody(), m.InQuery())
+	}
+
+	return slices.DeleteFunc(all, func(p parameter) bool {
+		isPartial := p.Name == "fields" || p.Name == "expand_fields" || (p.Name == "include" && m.Verb() == "list")
+		return p.Name == "type" || isPartial
+	})
+}
+
+// typeOf returns the type of an argument.
+func (m typedMethod) typeOf(p parameter) string {
+	switch p.Name {
+	case "data", "patch", "set":
+		return m.content
+	case "add":
+		return "Add"
+	case "insert", "remove":
+		return "Lists"
+	}
+
+	if m.inBatch && p.Schema.Prefixes != nil {
+		return "Id"
+	}
+
+	return argumentType(p)
+}
+
+// Arguments returns the declarations of the arguments.
 func (m typedMethod) Arguments() (all []string) {
 	if m.ByID() {
-		all = append(all, "id: str")
+		all = append(all, "id: "+m.typeOf(m.InPath()[0]))
 	}
 	all = append(all, "*")
 
-	for _, p := range m.Named() {
-		switch name := local(p); {
-		case name == "type" || name == "fields" || name == "expand_fields":
-		case name == "include" && m.Verb() == "list":
-		case name == "data" || name == "patch":
-			all = append(all, name+": "+m.content)
-		case p.Required:
-			all = append(all, name+": "+argumentType(p))
-		default:
-			all = append(all, name+": "+argumentType(p)+" = OMIT")
+	for _, p := range m.options() {
+		declared := local(p) + ": " + m.typeOf(p)
+		if !p.Required {
+			declared += " = OMIT"
 		}
+		all = append(all, declared)
 	}
 
-	if m.Keyed() {
+	if m.Keyed() && !m.inBatch {
 		all = append(all, "idempotency_key: Union[str, uuid.UUID] = OMIT")
 	}
 
 	return all
+}
+
+// Input returns the expression for the input of an item of a batch.
+func (m typedMethod) Input() string {
+	target := `"type": self._type`
+	if m.ByID() {
+		target = `"id": id`
+	}
+
+	return "{" + target + ", " + pairs(m.options(), local) + "}"
 }
 
 // untypedMembers returns the declarations of the members of a response that do not depend on the type of its objects.

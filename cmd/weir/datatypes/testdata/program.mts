@@ -1,5 +1,5 @@
 // A correct program, and then mistakes. tsc fails unless it finds each line that follows @ts-expect-error wrong.
-import { Client, Problem, filter, pages, typed } from "weir";
+import { Client, Problem, filter, type model, pages, typed } from "weir";
 import type { Contact, Model } from "./model.js";
 
 function expect<T>(got: T, want: T): void {
@@ -42,6 +42,22 @@ expect((await db.tree.get(other.id)).version, 1);
 
 expect((await db.contact.create({ data: { name: "Ben", email: "ben@example.com", salary: 1 } })).data.plan, "free");
 
+const modified = await db.contact.modify(ann.id, {
+    if: filter`data.name = ${"Ann"}`, set: { mobile: "1" }, add: { "data.home.zip": 1 }, insert: { "data.tags": ["a"] },
+});
+expect([modified.data.mobile, modified.data.home?.zip, modified.data.tags], ["1", 3002, ["a"]]);
+expect(await db.company.modify(other.id, { set: { name: "X" } }).catch(codeOf), "not-found");
+
+const first: model.Id = { $result: [0, "id"] };
+const { results } = await client.batch([
+    db.company.batch.create({ data: { name: "Batch" }, reason: "a test" }),
+    db.company.batch.update(first, { data: { name: "Batch", employees: 1 } }),
+    db.company.batch.patch(first, { patch: { employees: 2 }, version: 2 }),
+    db.company.batch.modify(first, { if: filter`data.employees = ${2}`, add: { "data.employees": 3 } }),
+    db.company.batch.upsert({ key: "name", data: { name: "Batch 2" } }),
+]);
+expect([results[3].data.employees, results[4].type], [5, "company"]);
+
 const tree = await db.tree.create({ data: { value: 1, children: [{ value: 2, next: null, flag: true }] } });
 expect(tree.data.children?.[0]?.value, 2);
 const odd = await db["2 awkward-names"].create({ data: { class: "a", "2fa": true, "": "b", same: { kind: "b", value: 1 }, pair: ["a", 1] } });
@@ -82,6 +98,23 @@ export async function mistakes(contact: Contact): Promise<void> {
     await db.contact.patch("", { patch: { offices: [{ city: "a" }] } });
     // @ts-expect-error: another kind
     await db.company.upsert({ key: "name", data: { name: 1 } });
+    // @ts-expect-error: a misspelled field
+    await db.contact.modify("", { set: { moblie: "1" } });
+    // @ts-expect-error: a misspelled path
+    await db.contact.modify("", { add: { "data.salary": 1, "data.slary": 1 } });
+    // @ts-expect-error: not a number
+    await db.contact.modify("", { add: { "data.name": 1 } });
+    // @ts-expect-error: another kind of item
+    await db.contact.modify("", { remove: { "data.tags": [1] } });
+    // @ts-expect-error: a misspelled field in a batch
+    db.contact.batch.create({ data: { ...valid, moblie: "1" }, scope_id: first });
+    // @ts-expect-error: another kind in a batch
+    db.contact.batch.patch(first, { patch: { name: 1 } });
+    // @ts-expect-error: a misspelled path in a batch
+    db.contact.batch.modify(first, { insert: { "data.tgas": ["a"] } });
+    // @ts-expect-error: an item has no headers
+    db.contact.batch.patch(first, { patch: {}, if_match: "a" });
+    db.contact.batch.create({ data: valid, scope_id: first });
     // @ts-expect-error: a misspelled field of a get
     (await db.contact.get("")).data.nmae;
     // @ts-expect-error: a misspelled field of a list

@@ -52,13 +52,28 @@ except weir.Problem as problem:
     assert problem.code == "not-found"
 
 other = db.tree.create(data={"value": 1})["id"]
-for verb, arguments in ("patch", {"patch": {"name": "X"}}), ("update", {"data": {"name": "X"}}):
+for verb, arguments in ("patch", {"patch": {"name": "X"}}), ("update", {"data": {"name": "X"}}), ("modify", {"set": {"name": "X"}}):
     try:
         getattr(db.company, verb)(other, **arguments)
         raise AssertionError("a tree was written as a company")
     except weir.Problem as problem:
         assert problem.code == "not-found"
 assert db.tree.get(other)["version"] == 1
+
+modified = db.contact.modify(ann["id"], if_="data.name = 'Ann'", set={"mobile": "1"}, add={"data.home.zip": 1}, insert={"data.tags": ["a"]})
+assert (modified["data"]["mobile"], modified["data"]["home"]["zip"], modified["data"]["tags"]) == ("1", 3002, ["a"])
+
+first = {"$result": [0, "id"]}
+results = client.batch(
+    [
+        db.company.batch.create(data={"name": "Batch"}, reason="a test"),
+        db.company.batch.update(first, data={"name": "Batch", "employees": 1}),
+        db.company.batch.patch(first, patch={"employees": 2}, version=2),
+        db.company.batch.modify(first, if_="data.employees = 2", add={"data.employees": 3}),
+        db.company.batch.upsert(key="name", data={"name": "Batch 2"}),
+    ]
+)["results"]
+assert (results[3]["data"]["employees"], results[4]["type"]) == (5, "company")
 
 tree = db.tree.create(data={"value": 1, "flag": True, "children": [{"value": 2, "next": None}]})
 assert tree["data"]["children"][0]["value"] == 2
@@ -93,6 +108,14 @@ async def mistakes(contact: Contact, other: AsyncModel) -> Optional[int]:
     db.contact.patch("", patch={"offices": [{"city": "a"}]})  # type: ignore
     db.company.upsert(key="name", data={"name": 1})  # type: ignore
     db.tree.create(data={"value": "1"})  # type: ignore
+    db.contact.modify("", set={"moblie": "1"})  # type: ignore
+    db.contact.modify("", add={"data.slary": 1})  # type: ignore
+    db.contact.modify("", add={"data.salary": 1.5})  # type: ignore
+    db.contact.modify("", remove={"data.tags": [1]})  # type: ignore
+    db.company.batch.create(data={"name": "a", "employes": 1})  # type: ignore
+    other.contact.batch.patch(first, patch={"name": 1})  # type: ignore
+    db.contact.batch.modify(first, insert={"data.tgas": ["a"]})  # type: ignore
+    db.company.batch.create(data={"name": "a"}, scope_id=first)
     db.contact.get("")["data"]["nmae"]  # type: ignore
     db.contact.list()["items"][0]["data"]["nmae"]  # type: ignore
     next(db.contact.all())["data"]["nmae"]  # type: ignore

@@ -65,6 +65,16 @@ func main() {
 	ann = must(contacts.Patch(ctx, change, objects.PatchInput{ID: ann.ID}))
 	expect(fmt.Sprint(ann.Data.Home.City, ann.Data.Home.Zip, ann.Data.Balance == nil), "Bern3001 true")
 
+	modification := crm.ContactModify{
+		Set:    &crm.ContactPatch{Mobile: crm.Some("1")},
+		Add:    &crm.ContactModifyAdd{DataBalance: new(must(crm.ParseNumber("0.10")))},
+		Insert: &crm.ContactModifyLists{DataTags: []string{"a"}},
+	}
+	ann = must(contacts.Modify(ctx, modification, objects.ModifyInput{ID: ann.ID, If: "data.name = 'Ann'"}))
+	expect(fmt.Sprintf("%s %s %s", *ann.Data.Mobile, ann.Data.Balance, ann.Data.Tags), "1 0.10 [a]")
+	_, err = contacts.Modify(ctx, modification, objects.ModifyInput{ID: acme.ID})
+	expect(fault.Is(err, fault.NotFound), true)
+
 	query := objects.ListInput{Where: objects.Where{Filter: filter.New("data.name = ?", "Ann").String()}}
 	query.Expand = "data.company"
 	page := must(contacts.List(ctx, query))

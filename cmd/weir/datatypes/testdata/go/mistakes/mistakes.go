@@ -28,6 +28,9 @@ func _(ctx context.Context, c op.Runner) {
 	_ = crm.ContactCreate{Balance: new("ten")}                               // a string for a number
 	_ = crm.ContactPatch{Name: crm.Null[string]()}                           // a required field cannot be removed
 	_ = crm.ContactPatch{Mobile: crm.Some(1)}                                // another kind
+	contacts.Modify(ctx, crm.CompanyModify{}, objects.ModifyInput{})         // the change of another type
+	_ = crm.ContactModifyAdd{DataName: new(int64(1))}                        // not a number
+	_ = crm.ContactModifyLists{DataTags: []int{1}}                           // another kind of item
 	_ = got.Data.Nmae                                                        // a misspelled field of a get
 	_ = page.Items[0].Data.Nmae                                              // a misspelled field of a list
 	_ = company.Data.Email                                                   // a company has no such field

@@ -48,6 +48,10 @@ func main() {
 	company, found := typed.Included(page.Included, *page.Items[0].Data.Company)
 	expect(found && *company.Data.Employees == 3 && company.Version == 2, true)
 
+	modification := crm.ContactModify{Add: &crm.ContactModifyAdd{DataBalance: new(must(crm.ParseNumber("0.10")))}}
+	modified := must(contacts.Modify(ctx, modification, weir.ObjectModifyInput{ID: page.Items[0].ID}))
+	expect(modified.Data.Balance.String(), "0.10")
+
 	names := ""
 	for contact, err := range contacts.All(ctx, weir.ObjectListInput{Limit: 1, Offset: 1}) {
 		names += must(contact, err).Data.Name + *contact.Data.Mobile
