@@ -29,6 +29,8 @@ type place struct {
 	name string
 	// enclosing has the keys of the arrays and maps around the value, up to the nearest record.
 	enclosing []string
+	// inAnyOf reports that the value can fit several of its alternatives at once.
+	inAnyOf bool
 }
 
 // The limits on the size of the output.
@@ -119,6 +121,7 @@ func (b *builder) build(u union, p place) *shape {
 		s.items = b.build(arrays, inner)
 	}
 
+	p.inAnyOf = slices.ContainsFunc(terms, func(t term) bool { return t.hasAny("anyOf") })
 	b.addObjects(s, objects, p)
 	if b.language.closedRecords && p.use != read && s.records != nil && len(b.expand(furtherFields(objects))) > 0 {
 		s.values = &shape{unknown: true}
@@ -237,9 +240,16 @@ func (b *builder) keepsApart(objects union, p place) bool {
 	}
 
 	all := make([][]*property, len(objects))
+	tags := make([]string, len(objects))
 	for i, t := range objects {
 		all[i] = b.properties(t)
-		for _, earlier := range all[:i] {
+		tags[i] = b.discriminator(t)
+
+		for j, earlier := range all[:i] {
+			if p.inAnyOf && tags[i] == tags[j] { // a literal with the fields of both would fit neither type
+				return false
+			}
+
 			if !b.requiresMore(all[i], earlier, p) && !b.requiresMore(earlier, all[i], p) {
 				return false
 			}

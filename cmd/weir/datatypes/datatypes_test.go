@@ -138,6 +138,10 @@ func TestAlternatives(t *testing.T) {
 		{"required":["b"],"properties":{"b":{},"kind":{"const":"bank"}}}]}`
 	expect(t, datatypes.Type{Schema: []byte(tagged)}, "T = TCard | TBank;", "T = t.Union[TCard, TBank]")
 
+	// An object can have both fields.
+	both := `{"anyOf":[{"required":["a"],"properties":{"a":{}}},{"required":["b"],"properties":{"b":{}}}]}`
+	expect(t, datatypes.Type{Schema: []byte(both)}, "", `"T", { "a": NotRequired[object], "b": NotRequired[object], }`)
+
 	// {"a":1} fits the second alternative.
 	withMap := `{"anyOf":[{"properties":{"a":{"type":"string"}}},{"additionalProperties":{"type":"integer"}}]}`
 	expect(t, datatypes.Type{Schema: []byte(withMap)},

@@ -48,6 +48,10 @@ func writeTypeScript(f *file) ([]byte, error) {
 	return f.Bytes(), nil
 }
 
+// tsInherited are the members of each object. One that lacks such a field has a function in its place.
+var tsInherited = strings.Fields(
+	"constructor hasOwnProperty isPrototypeOf propertyIsEnumerable toLocaleString toString valueOf")
+
 func (f *file) tsRecord(r *record) {
 	f.printf("\n")
 	f.jsDoc("", r.doc, "")
@@ -59,6 +63,9 @@ func (f *file) tsRecord(r *record) {
 		alternatives := tsAlternatives(x.shape)
 		if x.optional {
 			key += "?"
+			if slices.Contains(tsInherited, x.name) {
+				alternatives = append(alternatives, "globalThis.Function")
+			}
 			alternatives = append(alternatives, "undefined")
 		}
 
