@@ -28,10 +28,6 @@ type Build struct {
 	Cause     string `cbor:"8,keyasint,omitempty"`
 	// Position is where the last step ended; see backfill.Walk.
 	Position string `cbor:"9,keyasint,omitempty"`
-	// Removals counts the writes that may have removed a value which the build had yet to reach.
-	Removals uint64 `cbor:"10,keyasint,omitempty"`
-	// Retries counts the outdated steps at this position.
-	Retries uint64 `cbor:"21,keyasint,omitempty"`
 	// Aliases are the other paths that the field had when the build began.
 	Aliases rename.Field `cbor:"20,keyasint,omitempty"`
 	Counters
@@ -156,23 +152,4 @@ func IsComplete(v state.View, d *contract.Declared) bool {
 // isBuilding reports whether a build of a reference has work left.
 func isBuilding(v state.View, d *contract.Declared) bool {
 	return d.CoversExisting() && state.OrZero(findBuild(v, d.ContractID, d.Path)).Status == contract.BuildRunning
-}
-
-// noteRemovals outdates the step that the leader may be planning, if a change can have removed a value without a link.
-func (x *comparison) noteRemovals(tx *op.Tx, d *contract.Declared, diff *difference, linked []urn.ID) {
-	if !d.CoversExisting() || x.change.Before == nil {
-		return
-	}
-
-	// These changes can link an unchanged value, and a later one can remove it.
-	relinks := x.before == nil || (x.named != nil && len(diff.Added) > 0)
-	isUnlinked := func(id [16]byte) bool { return !slices.Contains(linked, objectID(id)) }
-	if !relinks && !slices.ContainsFunc(diff.Removed, isUnlinked) {
-		return
-	}
-
-	if b, ok := findBuild(tx, d.ContractID, d.Path); ok && b.Status == contract.BuildRunning {
-		b.Removals++
-		builds.Put(tx.Tx, b)
-	}
 }

@@ -50,7 +50,6 @@ func (b *Build) Plan(v *op.View) (in BuildInput, err error) {
 	p.declared, in.Version = now.declaration(v)
 	in.Aliases = rename.Field(p.declared.Aliases).Key()
 	in.After = now.Position
-	in.Removals = now.Removals
 
 	next, err := p.walk.Run(now.Position, func(h *objects.Header) (full bool, err error) {
 		p.visit(h.ID)
@@ -109,6 +108,7 @@ func (p *planner) examine(h *objects.Header, values []contract.Occurrence, linke
 		return nil, true
 	}
 
+	past := p.historyOf(h, values)
 	var added []urn.ID
 	dangling := false
 	for _, value := range values {
@@ -122,7 +122,7 @@ func (p *planner) examine(h *objects.Header, values []contract.Occurrence, linke
 		dangling = dangling || target.Lifecycle != objects.Active
 		switch {
 		case slices.Contains(linked, target.ID) || slices.Contains(added, target.ID):
-		case p.couldBeSet(h, target):
+		case p.couldBeSet(h, target, past):
 			added = append(added, target.ID)
 		default:
 			dangling = true

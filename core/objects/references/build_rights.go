@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/registry/contract"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -17,7 +18,7 @@ import (
 
 // couldBeSet reports whether the owner of a referrer could set a value now, or its author could when it wrote it. The
 // second case covers editors, deleted targets, and owners that are suspended or have left the organization.
-func (p *planner) couldBeSet(h, target *objects.Header) bool {
+func (p *planner) couldBeSet(h, target *objects.Header, past *history) bool {
 	v := p.walk.View
 	owner := viewOf(v, h.OwnerID)
 	_, byOwner := p.declared.Target(owner, target.ID, h.OrgID)
@@ -28,7 +29,7 @@ func (p *planner) couldBeSet(h, target *objects.Header) bool {
 		return true
 	}
 
-	x := p.versionThatSet(h, target.ID)
+	x := past.versionThatSet(target.ID)
 	author := cmp.Or(x.OnBehalfOf, x.CreatedBy)
 
 	// Otherwise an editor could delete the object by deleting a target of its own.
@@ -72,31 +73,60 @@ func (p *planner) meetsOwned(v state.View, at state.Time, principal urn.ID, ids 
 	})
 }
 
-// versionThatSet returns a version that has a current value of an object, and follows none that has it. That is the
-// first version for most objects. For others it bisects the history.
-func (p *planner) versionThatSet(h *objects.Header, target urn.ID) *objects.Version {
-	has := func(version uint64) bool {
-		p.walk.Charge(1)
-		values, _ := p.valuesIn(h.ID, version)
+// history searches the versions of an object for its current values. It reads each version at most once, so the work
+// that a user can cause is limited by the content that the user has stored.
+type history struct {
+	planner *planner
+	object  *objects.Header
+	current []urn.ID
+	// found has those of the current values that a version has, by its number.
+	found map[uint64][]urn.ID
+}
 
-		return slices.ContainsFunc(values, func(value contract.Occurrence) bool { return value.ID() == target })
+func (p *planner) historyOf(h *objects.Header, values []contract.Occurrence) *history {
+	return &history{planner: p, object: h, current: slicesx.Map(values, contract.Occurrence.ID)}
+}
+
+// has reports whether a version has one of the current values.
+func (past *history) has(version uint64, target urn.ID) bool {
+	if past.found == nil {
+		past.found = map[uint64][]urn.ID{}
 	}
 
+	found, ok := past.found[version]
+	if !ok {
+		past.planner.walk.Charge(1)
+		values, _ := past.planner.valuesIn(past.object.ID, version)
+		all := slicesx.SortUnique(slicesx.Map(values, contract.Occurrence.ID))
+		found = slices.DeleteFunc(slices.Clone(past.current), func(id urn.ID) bool {
+			_, present := slices.BinarySearch(all, id)
+			return !present
+		})
+		past.found[version] = found
+	}
+
+	return slices.Contains(found, target)
+}
+
+// versionThatSet returns a version that has a current value, and follows none that has it. That is the first version
+// for most objects. For others it bisects the history.
+func (past *history) versionThatSet(target urn.ID) *objects.Version {
+	h := past.object
 	without := uint64(1)
 	with := h.Version
-	if with > 1 && has(1) {
+	if with > 1 && past.has(1, target) {
 		with = 1
 	}
 
 	for with-without > 1 {
-		if middle := without + (with-without)/2; has(middle) {
+		if middle := without + (with-without)/2; past.has(middle, target) {
 			with = middle
 		} else {
 			without = middle
 		}
 	}
 
-	x, _ := objects.FindVersion(p.walk.View, h.ID, with) // has or visit has read it
+	x, _ := objects.FindVersion(past.planner.walk.View, h.ID, with) // has or visit has read it
 
 	return x
 }

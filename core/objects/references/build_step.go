@@ -19,7 +19,6 @@ type BuildInput struct {
 	Path       string `json:"path" op:"required" doc:"the path of the reference"`
 	Version    uint64 `json:"version" op:"required" doc:"the version of the contract for which the step was planned"`
 	Aliases    string `json:"aliases,omitempty" doc:"the other paths of the field then, which the contract of the cluster decides"`
-	Removals   uint64 `json:"removals,omitempty" doc:"the number of removed values at that time"`
 	After      string `json:"after,omitempty" doc:"the position at which the step begins"`
 	Next       string `json:"next,omitempty" doc:"the position at which it ends; absent for the last step"`
 	Unreadable bool   `json:"unreadable,omitempty" doc:"the content of an object is damaged"`
@@ -68,38 +67,16 @@ func (b *Build) declaration(v state.View) (d *contract.Declared, version uint64)
 	return new(c.Declare(v, c.References[at])), c.Version
 }
 
-// maxRetries is the number of outdated steps after which the build of the cluster skips the objects that keep changing.
-// Otherwise one tenant could keep it from reaching the objects of the others.
-const maxRetries = 100
-
-// advance links the objects of a step. If a write may have removed a planned value, it keeps the position, so that the
-// leader plans the remaining objects again.
+// advance links the objects of a step, and stores its progress.
 func (b *Build) advance(tx *op.Tx, d *contract.Declared, in *BuildInput) {
-	var outdated []urn.ID
 	for _, item := range in.Items {
 		state.Charge(tx, state.RecordWork)
-		h, ok := objects.Find(tx, item.ID)
-		switch {
-		case !ok || !takesPart(h) || h.ErasedAt != 0:
-		case h.Version != item.Version && b.Removals != in.Removals:
-			outdated = append(outdated, h.ID)
-		default:
-			addLinks(tx, h, d, item.Targets)
+		if h, ok := objects.Find(tx, item.ID); ok && takesPart(h) && h.ErasedAt == 0 {
+			addLinks(tx, h, d, item)
 		}
 	}
 
-	if outdated != nil && (b.OrgID != "" || b.Retries < maxRetries) {
-		b.Retries++
-		builds.Put(tx.Tx, b)
-
-		return
-	}
-
-	skipped := slices.DeleteFunc(outdated, func(id urn.ID) bool { return slices.Contains(in.Samples, id) })
 	b.add(in.Counters)
-	b.add(Counters{Dangling: uint64(len(skipped)), Samples: skipped})
-	b.Retries = 0
-
 	if in.Unreadable {
 		b.Cause = contract.CauseUnreadable // the other objects still get their links
 	}
@@ -113,9 +90,14 @@ func (b *Build) advance(tx *op.Tx, d *contract.Declared, in *BuildInput) {
 	builds.Put(tx.Tx, b)
 }
 
-// addLinks adds some targets of a reference to the row of an object.
-func addLinks(tx *op.Tx, h *objects.Header, d *contract.Declared, targets []urn.ID) {
+// addLinks adds the targets of an item to the row of its object.
+func addLinks(tx *op.Tx, h *objects.Header, d *contract.Declared, item BuildItem) {
 	r := currentRow(tx, h)
+	targets := r.remaining(d, item)
+	if len(targets) == 0 {
+		return
+	}
+
 	for _, id := range targets {
 		state.Charge(tx, state.RecordWork)
 		if d.OnDelete == contract.Cascade && state.OrZero(objects.Find(tx, id)).Lifecycle != objects.Active {

@@ -1,6 +1,7 @@
 package references_test
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/weir-store/weir/core/objects/references"
@@ -35,10 +36,13 @@ func TestChangesBetweenThePlanAndItsStep(t *testing.T) {
 	)
 
 	for name, test := range map[string]struct{ between, after string }{
-		"another field": {`una object.patch {"id":"$comment","patch":{"text":"a"}}`, ready + refusal},
-		"another owner": {`una object.transfer {"id":"$comment","owner_id":"$zoe"}`, ready + deletion},
-		"a removed value": {
-			`una object.patch {"id":"$comment","patch":{"on":null}}`, building + "link\n" + ready + deletion,
+		"another field":   {`una object.patch {"id":"$comment","patch":{"text":"a"}}`, ready + refusal},
+		"another owner":   {`una object.transfer {"id":"$comment","owner_id":"$zoe"}`, ready + deletion},
+		"a removed value": {`una object.patch {"id":"$comment","patch":{"on":null}}`, ready + deletion},
+		"a value that returns": {
+			`una object.patch {"id":"$comment","patch":{"on":null}}
+			una object.patch {"id":"$comment","patch":{"on":"$note"}}`,
+			ready + refusal,
 		},
 		"an added value": {
 			`una object.patch {"id":"$comment","patch":{"on":["$note","$other"]}}`,
@@ -74,26 +78,54 @@ func TestChangesBetweenThePlanAndItsStep(t *testing.T) {
 	}
 }
 
-func TestOneUserCannotStallTheBuildOfTheCluster(t *testing.T) {
+func TestNoWriterCanStallABuild(t *testing.T) {
+	t.Parallel()
+	for _, manager := range []string{"root", "una@org"} {
+		t.Run(manager, func(t *testing.T) {
+			t.Parallel()
+			s := story.New(t, testkit.NewSealed(t))
+			s.Play(`una@org object.create {"type":"note","data":{},"scope_id":"$org"} kept=id
+				una@org object.create {"type":"note","data":{},"scope_id":"$org"} removed=id
+				otto@org object.create {"type":"comment","data":{"on":["$kept","$removed"]}} comment=id
+				` + manager + ` contract.set {"type":"comment","schema":{},"references":[` +
+				`{"path":"data.on","type":"note","on_delete":"restrict","existing":true}]}`)
+
+			step := plan(t, s)
+			s.Play(`otto object.patch {"id":"$comment","patch":{"on":["$kept"]}}
+				otto object.patch {"id":"$comment","patch":{"text":"a"}}
+				otto tuple.create {"subject_type":"usr","object_type":"obj","subject_id":"$una",` +
+				`"relation":"viewer","object_id":"$comment"}`)
+			testkit.Do(t, s.Solo.Gateway.System(), references.BuildStep.Call, step)
+
+			s.Play(manager + ` contract.get {"type":"comment"} -> references.0.build.status=ready
+				una object.delete {"id":"$kept"} -> precondition-failed
+				una object.delete {"id":"$removed"}`)
+			s.Comply()
+		})
+	}
+}
+
+func TestPlanReadsAVersionOnceForAllValues(t *testing.T) {
 	t.Parallel()
 	s := story.New(t, testkit.New(t))
-	s.Play(`una object.create {"type":"note","data":{}} note=id
-		una object.create {"type":"comment","data":{"on":"$note"}} busy=id
-		una object.create {"type":"comment","data":{}} other=id
-		una rule.create {"name":"r","rule_type":"access","effect":"deny",` +
-		`"conditions":{"action":"read"},"object_id":"$other"} rule=id
-		una rule.bind {"id":"$rule","target_type":"object","target_id":"$other"}
+	var targets []string
+	for range 20 {
+		s.Play(`una object.create {"type":"note","data":{}} note=id`)
+		targets = append(targets, `"`+s.Names["note"]+`"`)
+	}
+
+	const comments = 3
+	for range comments {
+		s.Play(`una object.create {"type":"comment","data":{"text":"` + strings.Repeat("a", 200<<10) + `"}} comment=id
+			una object.patch {"id":"$comment","patch":{"on":[` + strings.Join(targets, ",") + `]}}`)
+	}
+
+	// The values of a suspended owner are looked up in the history.
+	s.Play(`root principal.suspend {"id":"$una"}
 		root contract.set {"type":"comment","schema":{},"references":[` +
 		`{"path":"data.on","type":"note","on_delete":"restrict","existing":true}]}`)
 
-	for range 101 {
-		step := plan(t, s)
-		s.Play(`una object.patch {"id":"$busy","patch":{"text":"a"}}
-			una object.patch {"id":"$other","patch":{"on":"$note"}}
-			una object.patch {"id":"$other","patch":{"on":null}}
-			root contract.get {"type":"comment"} -> references.0.build.status=building`)
-		testkit.Do(t, s.Solo.Gateway.System(), references.BuildStep.Call, step)
+	if step := plan(t, s); len(step.Items) < 2 {
+		t.Errorf("the work of a step suffices for %d of %d objects, want at least 2", len(step.Items), comments)
 	}
-
-	s.Play(`root contract.get {"type":"comment"} -> references.0.build.status=ready references.0.build.dangling=1`)
 }

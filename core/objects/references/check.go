@@ -100,7 +100,12 @@ func (x *comparison) store(tx *op.Tx, differences []difference) error {
 			continue
 		}
 
-		x.noteRemovals(tx, d, &diff, was.targetsOf(d))
+		left, err := x.nextRemainder(tx, was, d, &diff)
+		if err != nil {
+			return err
+		}
+
+		next.Remainders = append(next.Remainders, left...)
 		kept, err := x.keptTargets(tx, was, d)
 		if err != nil {
 			return err

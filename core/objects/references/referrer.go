@@ -34,6 +34,8 @@ type referrer struct {
 	// LinkedLate is the last revision at which a build linked a deleted target. A cascade from before skips the object,
 	// since a build deletes nothing.
 	LinkedLate uint64 `cbor:"7,keyasint,omitempty"`
+	// Remainders are for the builds that were running at the last write.
+	Remainders []remainder `cbor:"8,keyasint,omitempty"`
 }
 
 // link has the values of one reference that were set after its declaration, or that its build has added.
@@ -127,6 +129,11 @@ func (r *referrer) targets() (n int) {
 	for _, l := range r.Links {
 		n += len(l.Targets)
 	}
+
+	for _, left := range r.Remainders {
+		n += len(left.Values)
+	}
+
 	return n
 }
 
@@ -144,7 +151,7 @@ func Keys(v state.View, id urn.ID) int {
 // store writes the row with the owner and the lifecycle of a header.
 func (r *referrer) store(tx *op.Tx, h *objects.Header) {
 	tx.ManyKeys = true
-	if len(r.Links) == 0 {
+	if len(r.Links) == 0 && len(r.Remainders) == 0 {
 		referrers.Delete(tx.Tx, referrers.Key(r.ID))
 		return
 	}
@@ -213,6 +220,7 @@ func Follow(tx *op.Tx, c *objects.Mutation) {
 	if r, ok := load(tx, h.ID); ok {
 		if h.ErasedAt != 0 || r.Version != c.Before.Version {
 			r.Links = nil
+			r.Remainders = nil
 		}
 		r.store(tx, h)
 	}

@@ -22,6 +22,13 @@ func (x *comparison) keptTargets(tx *op.Tx, r *referrer, d *contract.Declared) (
 		return l.Targets, nil
 	}
 
+	present, err := x.askPresent(tx, d)
+
+	return slices.DeleteFunc(slices.Clone(l.Targets), func(id urn.ID) bool { return !slices.Contains(present, id) }), err
+}
+
+// askPresent returns the IDs that a reference has after the change, from the basis.
+func (x *comparison) askPresent(tx *op.Tx, d *contract.Declared) ([]urn.ID, error) {
 	answer, err := tx.Ask(x.question("present", d.Path), func(r *op.Rehearsal) ([]byte, error) {
 		data, err := x.change.Parse(r)
 		values := d.In(data)
@@ -37,11 +44,7 @@ func (x *comparison) keptTargets(tx *op.Tx, r *referrer, d *contract.Declared) (
 		return nil, fmt.Errorf("references: decode an answer: %w", err)
 	}
 
-	return slices.DeleteFunc(slices.Clone(l.Targets), func(id urn.ID) bool {
-		b, _ := id.Bytes()
-
-		return !slices.Contains(present, b)
-	}), nil
+	return slicesx.Map(present, objectID), nil
 }
 
 // paths returns the paths at which the targets of the link were found.
