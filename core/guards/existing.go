@@ -37,7 +37,7 @@ func existingObjects(v *op.View, c *contract.Contract) iter.Seq2[*objects.Header
 // ofEarlierReferrers returns a finding for each reference whose on_delete does not apply to an existing value.
 func ofEarlierReferrers(v *op.View, c *contract.Contract) (found []finding) {
 	mayOmit := func(r contract.ObjectReference) bool {
-		return awaitsNewValues(r) || (r.OnDelete != contract.Keep && references.PredatesRename(v, new(c.Declare(v, r))))
+		return awaitsNewValues(r) || (r.OnDelete != contract.Keep && references.HasFailed(v, new(c.Declare(v, r))))
 	}
 	if !slices.ContainsFunc(c.References, mayOmit) {
 		return nil

@@ -29,6 +29,9 @@ func (c *Caller) UsesAllDataIn(o *Operation, logged JSON) bool {
 	return o.allData != nil && string(canon.Peek(logged, AllData)) == "true" && c.refuseAllData(o) == nil
 }
 
+// MayReadAllData reports whether the caller could run a query with all_data, and so may learn numbers of all objects.
+func (c *Caller) MayReadAllData() bool { return c.refuseAllData(&Operation{Kind: KindQuery}) == nil }
+
 // RequireReadData returns an *AccessDenied if a command with all_data needs content that its caller may not read.
 func (v *View) RequireReadData(target Target) error {
 	if !v.Caller.AllData || v.Caller.Holds(ReadData) {

@@ -81,7 +81,7 @@ func TestContractShowsTheBuildOfAReference(t *testing.T) {
 	p := newPage(t, w.store)
 	p.signInWithKey(u, "/contracts/citation")
 	p.waitText("main", "existing objects, all referrers")
-	p.waitText("main", "1 object without a valid target")
+	p.waitText("main", "Some objects without a valid target")
 }
 
 func TestContractFormKeepsAndRemovesReferences(t *testing.T) {

@@ -24,6 +24,7 @@ func TestTaskContinuesTheBuildOfAnEarlierLeader(t *testing.T) {
 			testkit.Do(t, s.Admin(), objects.CreateMany.Call, objects.CreateManyInput{Items: items})
 		}
 
+		s.Call(s.Admin(), "principal.permit", `{"id":"root","permission":"data.read"}`)
 		s.Call(s.Admin(), "contract.set", `{"type":"comment","schema":{},"references":[`+
 			`{"path":"data.on","type":"note","on_delete":"restrict","existing":true}]}`)
 		check := func(status string, examined uint64, tag uint64) {

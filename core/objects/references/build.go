@@ -28,8 +28,12 @@ type Build struct {
 	Cause     string `cbor:"8,keyasint,omitempty"`
 	// Position is where the last step ended; see backfill.Walk.
 	Position string `cbor:"9,keyasint,omitempty"`
-	// Aliases are the other paths that the field had when the build began.
-	Aliases rename.Field `cbor:"20,keyasint,omitempty"`
+	// Names and Cascades describe the reference, and Archived its contract. A renaming thus reads no schemas.
+	Names    rename.Path `cbor:"10,keyasint"`
+	Cascades bool        `cbor:"14,keyasint,omitempty"`
+	Archived bool        `cbor:"15,keyasint,omitempty"`
+	// Renamed is, in an organization, the version of the cluster's contract for whose entries the build runs.
+	Renamed uint64 `cbor:"16,keyasint,omitempty"`
 	Counters
 }
 
@@ -55,7 +59,17 @@ var running = state.IndexOn(space(0xE3C6, "reference_build_running"), func(b *Bu
 
 var builds = state.TableOn(space(0xE3C5, "reference_build"), func(b *Build) []any {
 	return []any{b.ContractID, b.Path}
-}, running)
+}, running, ofOrgs)
+
+// currentBuild is findBuild, but shows a build that awaits its restart as running.
+func currentBuild(v state.View, d *contract.Declared) (*Build, bool) {
+	b, ok := findBuild(v, d.ContractID, d.Path)
+	if ok && b.awaitsRestart(v) {
+		return &Build{OrgID: b.OrgID, StartedBy: b.StartedBy, Status: contract.BuildRunning}, true
+	}
+
+	return b, ok
+}
 
 func findBuild(v state.View, contractID urn.ID, path string) (*Build, bool) {
 	state.Charge(v, state.RecordWork)
@@ -71,23 +85,30 @@ func FollowBuilds(tx *op.Tx, before, after *contract.Contract) {
 		case !ok:
 		case !slices.ContainsFunc(after.References, stays):
 			builds.Delete(tx.Tx, builds.Key(b.ContractID, b.Path))
-		case after.Status != contract.Active && b.Status == contract.BuildRunning:
-			b.end(tx, contract.CauseArchived)
+		case after.Status != contract.Active:
+			b.archive(tx)
 		}
 	}
 
 	for _, r := range after.References {
 		if before.StartsBuild(&after.Content, r) {
-			startBuild(tx, after, after.Declare(tx, r))
+			startBuild(tx, after, r)
 		}
 	}
+
+	followRenames(tx, before, after)
 }
 
-func startBuild(tx *op.Tx, c *contract.Contract, d contract.Declared) {
+func startBuild(tx *op.Tx, c *contract.Contract, r contract.ObjectReference) {
 	state.Charge(tx, 2*state.RecordWork)
 	b := &Build{
-		ContractID: c.ID, Path: d.Path, Aliases: d.Aliases, OrgID: c.OrgID, Type: c.Type,
-		Revision: tx.Revision(), StartedBy: tx.Caller.ID, Status: contract.BuildRunning,
+		ContractID: c.ID, Path: r.Path, OrgID: c.OrgID, Type: c.Type, StartedBy: tx.Caller.ID,
+		Names: r.Names, Cascades: r.OnDelete == contract.Cascade,
+	}
+	b.begin(tx)
+
+	if c.OrgID != "" {
+		b.Renamed = contract.RenamedVersion(tx, c.Type)
 	}
 
 	// An organization must not learn whether others use the type.
@@ -95,6 +116,25 @@ func startBuild(tx *op.Tx, c *contract.Contract, d contract.Declared) {
 		b.Status = contract.BuildReady
 	}
 
+	builds.Put(tx.Tx, b)
+}
+
+// begin resets the progress.
+func (b *Build) begin(tx *op.Tx) {
+	b.Revision = tx.Revision()
+	b.Status = contract.BuildRunning
+	b.Cause = ""
+	b.Position = ""
+	b.Counters = Counters{}
+}
+
+// archive stores the build of an archived contract. It fails unless it has ended.
+func (b *Build) archive(tx *op.Tx) {
+	if b.Status == contract.BuildRunning || b.awaitsRestart(tx) {
+		b.end(tx, contract.CauseArchived)
+	}
+
+	b.Archived = true
 	builds.Put(tx.Tx, b)
 }
 
@@ -112,18 +152,23 @@ func (b *Build) end(tx *op.Tx, cause string) {
 
 // Progress is contract.Wiring.Progress. The counters depend on private content, so few callers get them.
 func Progress(v *op.View, d *contract.Declared, withCounters bool) *contract.ReferenceBuild {
-	b, ok := findBuild(v.Now, d.ContractID, d.Path)
+	b, ok := currentBuild(v.Now, d)
 	if !ok {
 		return nil
 	}
 
 	out := &contract.ReferenceBuild{Status: b.Status, Cause: b.Cause}
-	if !withCounters || !b.showsCounters(&v.Caller) {
+	if !withCounters || !b.showsResult(&v.Caller) {
 		return out
 	}
 
-	out.Examined = &b.Examined
-	out.Dangling = &b.Dangling
+	// Like the cause of a unique constraint, this reveals only that some object needs attention.
+	out.HasDangling = new(b.Dangling > 0)
+	if b.OrgID != "" || v.Caller.MayReadAllData() {
+		out.Examined = &b.Examined
+		out.Dangling = &b.Dangling
+	}
+
 	for _, id := range b.Samples {
 		h, ok := objects.Find(v.Now, id)
 		if ok && h.Lifecycle == objects.Active && objects.HasReadScope(v, id) && isVisible(v, h, []contract.Declared{*d}) {
@@ -135,7 +180,7 @@ func Progress(v *op.View, d *contract.Declared, withCounters bool) *contract.Ref
 	return out
 }
 
-func (b *Build) showsCounters(caller *op.Caller) bool {
+func (b *Build) showsResult(caller *op.Caller) bool {
 	if b.OrgID == "" {
 		return caller.Holds(op.Administer) && caller.OrgID == ""
 	}
@@ -145,11 +190,16 @@ func (b *Build) showsCounters(caller *op.Caller) bool {
 
 // IsComplete reports whether a build has linked all earlier values of a reference.
 func IsComplete(v state.View, d *contract.Declared) bool {
-	b, ok := findBuild(v, d.ContractID, d.Path)
-	return ok && b.Status == contract.BuildReady && b.Dangling == 0 && b.reads(d)
+	b, ok := currentBuild(v, d)
+	return ok && b.Status == contract.BuildReady && b.Dangling == 0
+}
+
+// HasFailed reports whether the build of a reference has failed.
+func HasFailed(v state.View, d *contract.Declared) bool {
+	return d.CoversExisting() && state.OrZero(currentBuild(v, d)).Status == contract.BuildFailed
 }
 
 // isBuilding reports whether a build of a reference has work left.
 func isBuilding(v state.View, d *contract.Declared) bool {
-	return d.CoversExisting() && state.OrZero(findBuild(v, d.ContractID, d.Path)).Status == contract.BuildRunning
+	return d.CoversExisting() && state.OrZero(currentBuild(v, d)).Status == contract.BuildRunning
 }

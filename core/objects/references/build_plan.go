@@ -8,7 +8,6 @@ import (
 	"github.com/weir-store/weir/core/objects/backfill"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/registry/contract"
-	"github.com/weir-store/weir/core/rename"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
@@ -28,11 +27,25 @@ var unfinished = backfill.Queue[Build]{
 	},
 }
 
+// Work is a running build, or a renaming that has yet to restart some.
+type Work interface {
+	// Tenant returns the organization for which the work is done; empty for the cluster.
+	Tenant() urn.ID
+	// Plan returns the next step.
+	Plan(v *op.View) (BuildInput, error)
+}
+
 // Turns selects the builds in turn. The zero value is ready.
 type Turns struct{ backfill.Turns }
 
-// Next returns the build whose turn it is; false if none is running.
-func (t *Turns) Next(v state.View) (*Build, bool) { return unfinished.Next(v, &t.Turns) }
+// Next returns the work whose turn it is; false if there is none. Renamings come first, since builds wait for them.
+func (t *Turns) Next(v state.View) (Work, bool) {
+	if r, ok := state.First(renamings.Under(v)); ok {
+		return r, true
+	}
+
+	return unfinished.Next(v, &t.Turns)
+}
 
 // Tenant returns the organization of the contract; empty for the cluster.
 func (b *Build) Tenant() urn.ID { return b.OrgID }
@@ -48,7 +61,7 @@ func (b *Build) Plan(v *op.View) (in BuildInput, err error) {
 
 	p := &planner{build: now, step: &in, walk: backfill.Walk{View: v, Type: b.Type, OrgID: b.OrgID, Began: b.Revision}}
 	p.declared, in.Version = now.declaration(v)
-	in.Aliases = rename.Field(p.declared.Aliases).Key()
+	in.Renamed = now.Renamed
 	in.After = now.Position
 
 	next, err := p.walk.Run(now.Position, func(h *objects.Header) (full bool, err error) {

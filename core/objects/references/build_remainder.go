@@ -28,7 +28,11 @@ func (r *referrer) remainderOf(d *contract.Declared) (remainder, bool) {
 func (x *comparison) nextRemainder(
 	tx *op.Tx, was *referrer, d *contract.Declared, diff *difference,
 ) ([]remainder, error) {
-	if x.change.Before == nil || !isBuilding(tx, d) {
+	if x.change.Before == nil || !d.CoversExisting() {
+		return nil, nil
+	}
+
+	if b, ok := findBuild(tx, d.ContractID, d.Path); !ok || b.Status != contract.BuildRunning {
 		return nil, nil
 	}
 

@@ -8,7 +8,6 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/registry/contract"
-	"github.com/weir-store/weir/core/rename"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -16,9 +15,9 @@ import (
 // BuildInput is one step of a build.
 type BuildInput struct {
 	ContractID urn.ID `json:"contract_id" op:"required,id=ctr" doc:"the contract"`
-	Path       string `json:"path" op:"required" doc:"the path of the reference"`
+	Path       string `json:"path,omitempty" doc:"the path of the reference; absent for a step that restarts builds after a rename"`
 	Version    uint64 `json:"version" op:"required" doc:"the version of the contract for which the step was planned"`
-	Aliases    string `json:"aliases,omitempty" doc:"the other paths of the field then, which the contract of the cluster decides"`
+	Renamed    uint64 `json:"renamed,omitempty" doc:"in an organization: the version of the cluster's contract for whose entries the build runs"`
 	After      string `json:"after,omitempty" doc:"the position at which the step begins"`
 	Next       string `json:"next,omitempty" doc:"the position at which it ends; absent for the last step"`
 	Unreadable bool   `json:"unreadable,omitempty" doc:"the content of an object is damaged"`
@@ -37,7 +36,8 @@ type BuildItem struct {
 var linksStay = fault.Reason("reference-build-final", "a build changes no object; change the contract instead")
 
 // BuildStep applies a step that the leader has planned. A step that does not continue the stored progress changes
-// nothing. Each build begins with a new version of its contract, so the steps of an earlier one have another version.
+// nothing. Each build begins with a new version of its contract or of the cluster's, so the steps of an earlier one
+// name another version.
 var BuildStep = op.NewCommand(contract.Ops, op.Spec[BuildInput, op.Nothing]{
 	Name:    "build",
 	Since:   feature.ReferenceOptions,
@@ -47,12 +47,17 @@ var BuildStep = op.NewCommand(contract.Ops, op.Spec[BuildInput, op.Nothing]{
 	Undo:    op.Final(linksStay),
 	Growth:  true,
 }, func(tx *op.Tx, in BuildInput) (op.Nothing, error) {
+	if in.Path == "" {
+		continueRenaming(tx, in.ContractID)
+		return op.Nothing{}, nil
+	}
+
 	b, ok := findBuild(tx, in.ContractID, in.Path)
 	if !ok || b.Status != contract.BuildRunning || b.Position != in.After {
 		return op.Nothing{}, nil
 	}
 
-	if d, version := b.declaration(tx); version == in.Version && rename.Field(d.Aliases).Key() == in.Aliases {
+	if d, version := b.declaration(tx); version == in.Version && b.Renamed == in.Renamed && !b.awaitsRestart(tx) {
 		b.advance(tx, d, &in)
 	}
 

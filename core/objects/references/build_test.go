@@ -1,6 +1,7 @@
 package references_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -62,7 +63,8 @@ func TestChangesBetweenThePlanAndItsStep(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			s := story.New(t, testkit.NewSealed(t))
-			s.Play(`una object.create {"type":"note","data":{}} note=id
+			s.Play(`root principal.permit {"id":"root","permission":"data.read"}
+				una object.create {"type":"note","data":{}} note=id
 				una object.create {"type":"note","data":{}} other=id
 				una object.create {"type":"comment","data":{"on":"$note"}} comment=id
 				root contract.set {"type":"comment","schema":{},"references":[` +
@@ -128,4 +130,48 @@ func TestPlanReadsAVersionOnceForAllValues(t *testing.T) {
 	if step := plan(t, s); len(step.Items) < 2 {
 		t.Errorf("the work of a step suffices for %d of %d objects, want at least 2", len(step.Items), comments)
 	}
+}
+
+func TestStepFromBeforeARenameChangesNothing(t *testing.T) {
+	t.Parallel()
+	s := story.New(t, testkit.New(t))
+	s.Play(`una@org object.create {"type":"note","data":{}} note=id
+		una@org object.create {"type":"comment","data":{"about":"$note"}}
+		una@org contract.set {"type":"comment","schema":{},"references":[` +
+		`{"path":"data.on","type":"note","on_delete":"restrict","existing":true}]}`)
+
+	outdated := plan(t, s)
+	s.Play(`root contract.set {"type":"comment","schema":{},"renamed":{"data.on":"data.about"}}`)
+	for _, step := range []references.BuildInput{outdated, plan(t, s), outdated} {
+		testkit.Do(t, s.Solo.Gateway.System(), references.BuildStep.Call, step)
+		s.Play(`una@org contract.get {"type":"comment"} -> references.0.build.status=building`)
+	}
+
+	s.Play(`link
+		una object.delete {"id":"$note"} -> precondition-failed`)
+}
+
+func TestRenameRestartsTheBuildsOfManyOrganizations(t *testing.T) {
+	t.Parallel()
+	var declared []string
+	for i := range 16 {
+		declared = append(declared, fmt.Sprintf(`{"path":"data.on.n%d","type":"note","existing":true}`, i))
+	}
+
+	const orgs = 7 // their builds do not fit into one step
+	s := story.New(t, testkit.New(t))
+	for i := range orgs {
+		s.Play(fmt.Sprintf(`una org.create {"name":"o%d"} o%[1]d=org.id
+			una@o%[1]d object.create {"type":"comment","data":{"about":{"n9":"none"}}}
+			una@o%[1]d contract.set {"type":"comment","schema":{},"references":[%s]}`, i, strings.Join(declared, ",")))
+	}
+
+	s.Play(`link
+		root contract.set {"type":"comment","schema":{},"renamed":{"data.on":"data.about"}}
+		link`)
+	for i := range orgs {
+		s.Play(fmt.Sprintf(`una@o%d contract.get {"type":"comment"} -> references.9.build.dangling=1 !~building`, i))
+	}
+
+	s.Comply()
 }

@@ -7,7 +7,12 @@ import (
 	"github.com/weir-store/weir/tests/testkit/story"
 )
 
-func newStory(t *testing.T, s *testkit.Solo) *story.Store { return story.New(t, s) }
+func newStory(t *testing.T, solo *testkit.Solo) *story.Store {
+	s := story.New(t, solo)
+	s.Callers["system"] = solo.Gateway.System()
+
+	return s
+}
 
 func TestBuilds(t *testing.T) {
 	t.Parallel()

@@ -6,7 +6,6 @@ import (
 
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/registry/contract"
-	"github.com/weir-store/weir/core/rename"
 	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -68,17 +67,4 @@ func (l *link) keepPaths(r *referrer, d *contract.Declared) {
 	if was, ok := r.linkFor(d); ok && !was.isReadBy(d) {
 		l.Paths = slicesx.SortUnique(slices.Concat(was.paths(), d.Paths()))
 	}
-}
-
-// reads reports whether the build has read all paths that the field of its reference has now.
-func (b *Build) reads(d *contract.Declared) bool {
-	return !slices.ContainsFunc(d.Aliases, func(path rename.Path) bool { return !b.Aliases.Has(path) })
-}
-
-// PredatesRename reports whether the field of a reference has got another path since its build began. Only the
-// cluster's references are built again for that.
-func PredatesRename(v state.View, d *contract.Declared) bool {
-	b, ok := findBuild(v, d.ContractID, d.Path)
-
-	return ok && !b.reads(d)
 }

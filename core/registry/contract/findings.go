@@ -53,7 +53,7 @@ func (r *ObjectReference) Uncovered(referrer urn.ID, pointer string) op.GuardFin
 
 	if r.CoversExisting() {
 		x.Fix = "existing has skipped the value, since a write would have refused it; correct it, or set it to null and back"
-		x.Fix += "; if its path is from a later rename, set existing to false and back"
+		x.Fix += "; if the build has failed, send existing: true again"
 	}
 
 	return x

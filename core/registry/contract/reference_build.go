@@ -1,6 +1,7 @@
 package contract
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/weir-store/weir/core/fault"
@@ -19,15 +20,17 @@ const (
 
 	CauseArchived   = "archived"
 	CauseUnreadable = "unreadable"
+	CauseRenamed    = "renamed"
 )
 
 // ReferenceBuild is the progress with which a reference is applied to existing objects.
 type ReferenceBuild struct {
-	Status    string   `json:"status,omitempty" op:"enum=building|ready|failed" doc:"building, ready or failed"`
-	Cause     string   `json:"cause,omitempty" op:"enum=archived|unreadable" doc:"why it failed: archived if the contract was archived first, or unreadable if the content of an object is damaged"`
-	Examined  *uint64  `json:"examined,omitempty" doc:"the number of active objects so far; only for cluster administrators, or in an organization for the principal that started the build"`
-	Dangling  *uint64  `json:"dangling,omitempty" doc:"the number of examined objects that have a value without a valid target"`
-	ObjectIDs []urn.ID `json:"object_ids,omitempty" op:"max=20,id=obj" doc:"some of these objects, as far as you can read them"`
+	Status      string   `json:"status,omitempty" op:"enum=building|ready|failed" doc:"building, ready or failed"`
+	Cause       string   `json:"cause,omitempty" op:"enum=archived|unreadable|renamed" doc:"why it failed: archived if the contract was archived first, unreadable if the content of an object is damaged, or renamed if a principal without data.write has given a cascade a further path"`
+	HasDangling *bool    `json:"has_dangling,omitempty" doc:"whether an examined object has a value without a valid target; only for cluster administrators, or in an organization for the principal that started the build"`
+	Examined    *uint64  `json:"examined,omitempty" doc:"the number of active objects so far; for a contract of the cluster, it also requires the permission data.read"`
+	Dangling    *uint64  `json:"dangling,omitempty" doc:"the number of examined objects that have a value without a valid target; present together with examined"`
+	ObjectIDs   []urn.ID `json:"object_ids,omitempty" op:"max=20,id=obj" doc:"some of these objects, as far as you can read them"`
 }
 
 // StartsBuild reports whether a reference of the next version of the contract needs a new build. Objects change
@@ -45,6 +48,49 @@ func (c *Contract) StartsBuild(next *Content, r ObjectReference) bool {
 
 	return c.Status != Active || !slices.ContainsFunc(c.References, continues) ||
 		slices.ContainsFunc(next.RenamedFields.Aliases(r.Names), isNew)
+}
+
+// failedBuilds returns the paths of the next references whose build has failed, and for which an input has existing:
+// true. An input that only keeps the option repeats no build, and so needs no permission for one.
+func (c *Contract) failedBuilds(tx *op.Tx, in SetInput, next []ObjectReference) (paths []string) {
+	if !c.hasBuilds() {
+		return nil
+	}
+
+	for i, given := range in.References {
+		if !given.CoversExisting() {
+			continue
+		}
+
+		b := state.Wired[Wiring](tx).Progress(tx.View(), new(c.Declare(tx, next[i])), false)
+		if b != nil && b.Status == BuildFailed {
+			paths = append(paths, next[i].Path)
+		}
+	}
+
+	return paths
+}
+
+// withoutReferences returns a copy of the contract without the references at some paths. They then count as new.
+func (c Contract) withoutReferences(paths []string) *Contract {
+	c.References = slices.DeleteFunc(slices.Clone(c.References), func(r ObjectReference) bool {
+		return slices.Contains(paths, r.Path)
+	})
+
+	return &c
+}
+
+// changeAndRepeat is change, and also repeats the builds at some paths. Each build begins with a new version, even if
+// the content stays.
+func (c *Contract) changeAndRepeat(tx *op.Tx, action string, content Content, paths []string) Contract {
+	if paths == nil {
+		return c.change(tx, action, content)
+	}
+
+	next := c.write(tx, action, content)
+	followBuilds(tx, next.withoutReferences(paths), &next)
+
+	return next
 }
 
 var cascadeNeedsData = fault.Reason("contract-cascade-needs-data-write",
@@ -95,7 +141,7 @@ func MayHaveObjects(v state.View, typ string) bool {
 
 // followBuilds starts and ends the builds of references after a change of a contract.
 func followBuilds(tx *op.Tx, before, after *Contract) {
-	if before.hasBuilds() || after.hasBuilds() {
+	if before.hasBuilds() || after.hasBuilds() || !maps.Equal(before.Renamed, after.Renamed) {
 		state.Wired[Wiring](tx).FollowBuilds(tx, before, after)
 	}
 }

@@ -35,6 +35,11 @@ func RenamedFields(v state.View, typ string) rename.Fields {
 	return nil
 }
 
+// RenamedVersion returns the version of the contract that has the RenamedFields of a type; 0 if there is none.
+func RenamedVersion(v state.View, typ string) uint64 {
+	return state.OrZero(contracts.Peek(v, keyOf("", typ))).Version
+}
+
 // ParseRenamed validates the entries of an input. It returns them as they are stored, and the fields that they
 // describe. Both are nil without an entry.
 func ParseRenamed(input map[string]string) (map[string]string, rename.Fields, *fault.Fault) {

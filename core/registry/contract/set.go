@@ -157,7 +157,8 @@ func set(tx *op.Tx, in SetInput) (Contract, error) {
 		return Contract{}, err
 	}
 
-	if err := c.checkBuilds(tx, content); err != nil {
+	failed := c.failedBuilds(tx, in, references)
+	if err := c.withoutReferences(failed).checkBuilds(tx, content); err != nil {
 		return Contract{}, err
 	}
 
@@ -167,7 +168,7 @@ func set(tx *op.Tx, in SetInput) (Contract, error) {
 	}
 
 	tx.SetReason(in.Reason)
-	out := c.change(tx, action, content.withEdition(edition)).withBuilds(tx.View(), false)
+	out := c.changeAndRepeat(tx, action, content.withEdition(edition), failed).withBuilds(tx.View(), false)
 	out.RemovedRenames = LostEntries(c.Renamed, out.RenamedFields)
 	out.Warning = c.warnOfTargets(tx, in.References)
 	return out, nil
@@ -219,6 +220,12 @@ func (c *Contract) change(tx *op.Tx, action string, content Content) Contract {
 	if reflect.DeepEqual(c.Content, content) {
 		return *c
 	}
+
+	return c.write(tx, action, content)
+}
+
+// write appends a version with its audit entry.
+func (c *Contract) write(tx *op.Tx, action string, content Content) Contract {
 	next := c.appendVersion(tx, content)
 	r := op.Record{Action: action, Entity: Entity, TargetID: c.ID, ScopeID: c.OrgID, After: next}
 	if c.Version > 0 {

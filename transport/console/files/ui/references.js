@@ -17,10 +17,10 @@ function progressOf({ build }) {
   const tone = build.status === "ready" ? "ok" : undefined;
   const dangling = (build.object_ids ?? []).map((/** @type {string} */ id) => [" ", objectLink(id)]);
   return [
-    status(build.status, build.dangling > 0 ? "warning" : tone),
+    status(build.status, build.has_dangling ? "warning" : tone),
     build.cause && ` (${build.cause})`,
     build.examined !== undefined && note(`${count(build.examined, "object")} examined`),
-    build.dangling > 0 && note(`${count(build.dangling, "object")} without a valid target`, dangling),
+    build.has_dangling && note(`${build.dangling ? count(build.dangling, "object") : "Some objects"} without a valid target`, dangling),
   ];
 }
 
