@@ -24,10 +24,17 @@ type Conflict struct {
 
 // Conflict returns the first conflict of one of the fields in some data; nil if it has none.
 func (all Fields) Conflict(data canon.Value, f Field) *Conflict {
+	c, _ := all.Compare(data, f)
+
+	return c
+}
+
+// Compare is Conflict, and also returns its work: for each value that it has visited, the number of paths to look for.
+func (all Fields) Compare(data canon.Value, f Field) (_ *Conflict, steps int) {
 	r := all.comparing(f)
 	r.read(data, f, 0)
 
-	return r.conflict
+	return r.conflict, r.steps
 }
 
 // Differs reports whether the field at a path has another value after a change, wherever the two versions have it and
@@ -54,6 +61,7 @@ type reader struct {
 	// inner are the paths that are left out of a value that contains them.
 	inner    []Path
 	conflict *Conflict
+	steps    int
 }
 
 // comparing returns a reader for a field. It leaves out the renamed fields within, which are compared by themselves.
@@ -77,9 +85,12 @@ func (x reading) isAbsent() bool { return x.value.Kind == canon.Null }
 
 // read returns the value below v at one of some paths. They share their first depth names, which lead to v.
 func (r *reader) read(v canon.Value, paths Field, depth int) reading {
+	r.steps += len(paths)
+
 	switch {
 	case len(paths[0]) == depth:
-		return reading{without(v, below(r.inner, paths[0]), depth), paths[0]}
+		r.steps += len(r.inner)
+		return reading{r.without(v, below(r.inner, paths[0]), depth), paths[0]}
 	case v.Kind == canon.Array:
 		return r.readItems(v, paths, depth)
 	}
@@ -169,7 +180,9 @@ func below(paths []Path, parent Path) (inner []Path) {
 
 // without returns v without the values at some paths, whose first depth names lead to v. An object on the way that has
 // nothing else is absent too.
-func without(v canon.Value, paths []Path, depth int) canon.Value {
+func (r *reader) without(v canon.Value, paths []Path, depth int) canon.Value {
+	r.steps += len(paths) * (1 + len(v.Members))
+
 	switch {
 	case len(paths) == 0:
 		return v
@@ -178,7 +191,7 @@ func without(v canon.Value, paths []Path, depth int) canon.Value {
 	case v.Kind == canon.Array:
 		v.Elems = slices.Clone(v.Elems)
 		for i, item := range v.Elems {
-			v.Elems[i] = without(item, paths, depth)
+			v.Elems[i] = r.without(item, paths, depth)
 		}
 
 		return v
@@ -189,7 +202,7 @@ func without(v canon.Value, paths []Path, depth int) canon.Value {
 	var rest canon.Value
 	for _, m := range v.Members {
 		inner := through(paths, depth, m.Name)
-		m.Value = without(m.Value, inner, depth+1)
+		m.Value = r.without(m.Value, inner, depth+1)
 		if inner == nil || m.Value.Kind != canon.Null {
 			rest.Kind = canon.Object
 			rest.Members = append(rest.Members, m)

@@ -101,6 +101,7 @@ func (in *CheckInput) page(v *op.View, list objects.ListInput) (CheckPage, error
 		return CheckPage{}, f
 	}
 	c := checker{view: v, schemas: schemas, budget: Budget{Turn: op.TurnOf(v)}, page: CheckPage{Items: []FailingObject{}, Revision: v.Revision()}}
+	c.trial = &in.Trial
 	c.references = len(in.Schema) == 0
 	if c.renamed, f = in.renamedFields(v); f != nil {
 		return CheckPage{}, f
@@ -146,6 +147,7 @@ func (p CheckPage) continuedAfter(id string) CheckPage {
 // checker fills a page of a check.
 type checker struct {
 	view    *op.View
+	trial   *Trial
 	schemas []Schema
 	budget  Budget
 	page    CheckPage
@@ -167,12 +169,16 @@ func (c *checker) check(o *objects.Object) {
 	errors, f := violations(c.validator(o.ID), c.schemas, o.Data, &c.budget)
 	c.budget.Spend(len(o.Data) / 2) // reading and parsing
 	if f != nil {
-		errors = []fault.Item{{Pointer: "/data", Code: string(f.Code), Detail: f.Detail}}
+		errors = unchecked(f)
 	}
 
 	if c.renamed != nil {
-		c.budget.Spend(len(o.Data) / 8 * (4 + len(c.renamed))) // parsing again, and a walk for each field
-		errors = withConflicts(c.view, errors, c.renamed, o.Data, c.view.Mask(o.ID))
+		conflicts, f := c.trial.conflicts(c.view, c.renamed, o.Data, c.view.Mask(o.ID), &c.budget)
+		if f != nil {
+			conflicts = unchecked(f)
+		}
+
+		errors = withConflicts(errors, conflicts)
 	}
 
 	if c.references {
@@ -185,6 +191,11 @@ func (c *checker) check(o *objects.Object) {
 	if len(errors) > 0 {
 		c.page.Items = append(c.page.Items, FailingObject{o.ID, o.Version, shown(errors)})
 	}
+}
+
+// unchecked returns the violation for data that have no verdict.
+func unchecked(f *fault.Fault) []fault.Item {
+	return []fault.Item{{Pointer: "/data", Code: string(f.Code), Detail: f.Detail}}
 }
 
 // countDenied adds objects that a rule has kept out of the check.

@@ -2,6 +2,7 @@ package contract
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
 
@@ -151,31 +152,64 @@ func conflictItem(c *rename.Conflict) fault.Item {
 func spell(path rename.Path) string { return datapath.Spell(datapath.Of(path...)) }
 
 // Conflicts returns a violation for each field that has different values in some data. It skips hidden fields.
-func Conflicts(v *op.View, renamed rename.Fields, data canon.Value, mask *redaction.Mask) (errors []fault.Item) {
-	for _, f := range renamed {
-		op.TurnOf(v).Yield() // each field can walk all of the data
-		if slices.ContainsFunc(f, mask.Affects) {
-			continue
-		}
-
-		if c := renamed.Conflict(data, f); c != nil {
-			errors = append(errors, conflictItem(c))
-		}
-	}
+func Conflicts(v *op.View, renamed rename.Fields, data canon.Value, mask *redaction.Mask) []fault.Item {
+	errors, _ := conflictsWithin(v, renamed, data, mask, math.MaxInt)
 
 	return errors
 }
 
-// withConflicts adds the Conflicts of some data to their violations, up to MaxErrors.
-func withConflicts(
-	v *op.View, errors []fault.Item, renamed rename.Fields, data []byte, mask *redaction.Mask,
-) []fault.Item {
+// conflictsWithin is Conflicts, and also returns its steps. It ends with the field at which they exceed a limit.
+func conflictsWithin(
+	v *op.View, renamed rename.Fields, data canon.Value, mask *redaction.Mask, limit int,
+) (errors []fault.Item, steps int) {
+	for _, f := range renamed {
+		op.TurnOf(v).Yield() // each field can walk all of the data
+		if steps > limit {
+			break
+		}
+
+		if slices.ContainsFunc(f, mask.Affects) {
+			continue
+		}
+
+		c, spent := renamed.Compare(data, f)
+		steps += spent
+		if c != nil {
+			errors = append(errors, conflictItem(c))
+		}
+	}
+
+	return errors, steps
+}
+
+// conflicts returns the Conflicts of some data, and spends their steps. The entries of an input get the steps of one
+// validation. Stored ones have no limit, since a write has none for them.
+func (in *Trial) conflicts(
+	v *op.View, renamed rename.Fields, data []byte, mask *redaction.Mask, budget *Budget,
+) ([]fault.Item, *fault.Fault) {
 	if renamed == nil {
-		return errors
+		return nil, nil
+	}
+
+	limit := math.MaxInt
+	if in.Renamed != nil {
+		limit = Steps
 	}
 
 	parsed, _ := canon.Parse(data) // invalid data have a violation already
-	errors = append(errors, Conflicts(v, renamed, parsed, mask)...)
+	errors, steps := conflictsWithin(v, renamed, parsed, mask, limit)
+	budget.Spend(len(data)/2 + steps)
+	if steps > limit {
+		return nil, fault.New(fault.EvaluationLimit,
+			"comparing the renamed fields takes too many steps; use fewer entries within lists, or send less data")
+	}
+
+	return errors, nil
+}
+
+// withConflicts returns the violations of some data with their conflicts, up to MaxErrors.
+func withConflicts(errors, conflicts []fault.Item) []fault.Item {
+	errors = append(errors, conflicts...)
 
 	return errors[:min(len(errors), MaxErrors)]
 }

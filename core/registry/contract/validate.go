@@ -127,10 +127,19 @@ var Validate = op.NewQuery(Ops, op.Spec[ValidateInput, Validation]{
 	if f != nil {
 		return Validation{}, f
 	}
-	errors, f := violations(op.UseIn[Validator](v), schemas, in.Data, &Budget{Turn: op.TurnOf(v)})
+
+	budget := &Budget{Turn: op.TurnOf(v)}
+	errors, f := violations(op.UseIn[Validator](v), schemas, in.Data, budget)
 	if f != nil {
 		return Validation{}, f
 	}
-	errors = withConflicts(v, errors, renamed, in.Data, nil)
+
+	conflicts, f := in.conflicts(v, renamed, in.Data, nil, budget)
+	if f != nil {
+		return Validation{}, f
+	}
+
+	errors = withConflicts(errors, conflicts)
+
 	return Validation{Valid: len(errors) == 0, Errors: shown(errors)}, nil
 })
