@@ -5,13 +5,11 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects/unique"
-	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/registry/contract"
-	"github.com/weir-store/weir/internal/sleep"
+	"github.com/weir-store/weir/internal/builds"
 )
 
 // nextSuffix ends the name under which a changed unique constraint is in force while its own name is replaced.
@@ -19,12 +17,6 @@ const nextSuffix = ".next"
 
 // maxConstraintName is the number of characters in the name of a unique constraint.
 const maxConstraintName = 64
-
-// The pauses between two looks at a build.
-const (
-	firstPause = 2 * time.Millisecond
-	lastPause  = 500 * time.Millisecond
-)
 
 func nextOf(id identity) identity {
 	typ, name := id.split()
@@ -131,7 +123,7 @@ func (a applier) findConstraint(id identity) (object, error) {
 var errBuild = errors.New("the build has failed")
 
 func (a applier) awaitConstraint(id identity) error {
-	return a.await(id, func() (bool, error) {
+	return builds.Await(a.ctx, a.announce(id), func() (bool, error) {
 		c, err := a.findConstraint(id)
 
 		switch {
@@ -160,81 +152,65 @@ func examples(build object) string {
 	return ", such as " + strings.Join(ids[:min(len(ids), maxExamples)], ", ")
 }
 
-// awaitReferences waits for the builds of the model's references.
+// awaitReferences waits for the builds of the model's references. It adds a finding for each one that a build of this
+// apply has found dangling.
 func (a applier) awaitReferences() error {
 	for _, wanted := range a.model.records.sorted(contractKind) {
+		id := wanted.identity
 		if len(asObject(wanted.fields["references"])) == 0 {
 			continue
 		}
 
-		err := a.await(wanted.identity, func() (bool, error) { return a.referencesBuilt(wanted.identity) })
+		references, err := builds.AwaitReferences(a.ctx, a.runner, id.name, a.announce(id))
 		if err != nil {
-			return a.failed(wanted.identity, err)
+			return a.failed(id, err)
+		}
+
+		for _, r := range references {
+			if x, ok := builds.Dangling(r); ok && a.buildsReference(id, r.Path) {
+				a.Findings = append(a.Findings, a.model.file.warning(id, x))
+			}
 		}
 	}
 
 	return nil
 }
 
-// referencesBuilt reports whether the references of a contract cover the existing objects. It then adds a finding for
-// each one that a build of this apply has found dangling.
-func (a applier) referencesBuilt(id identity) (bool, error) {
-	c, err := a.call(contract.Get.Operation, object{"type": id.name})
-	if err != nil {
-		return false, err
-	}
-
-	var findings Problems
-	for _, item := range asList(c["references"]) {
-		path := asText(asObject(item)["path"])
-		build := asObject(asObject(item)["build"])
-
-		switch dangling := asInteger(build["dangling"]); {
-		case build["status"] == contract.BuildRunning:
-			return false, nil
-		case build["status"] == contract.BuildFailed:
-			return false, fmt.Errorf("%w for the reference %s, with the cause %s; "+
-				"to repeat it, set existing to false with weir contract set", errBuild, path, build["cause"])
-		case dangling > 0 && a.buildsReference(id, path):
-			findings = append(findings, a.model.file.warning(id, op.GuardFinding{
-				Code: "reference-dangling", Pointer: "/references",
-				Detail: fmt.Sprintf("%d objects have no valid target at %s%s", dangling, path, examples(build)),
-				Fix:    "list them with weir contract check --all-data",
-			}))
-		}
-	}
-
-	a.Findings = append(a.Findings, findings...)
-
-	return true, nil
-}
-
-// buildsReference reports whether the apply has added or changed a reference.
+// buildsReference reports whether the apply has added or changed a reference, or has repeated its build.
 func (p *Plan) buildsReference(id identity, path string) bool {
 	for _, c := range p.changesOf(contractKind, Create, Update) {
 		if c.identity == id {
-			return !equal(asObject(c.from["references"])[path], asObject(c.to["references"])[path])
+			return !equal(asObject(c.from["references"])[path], asObject(c.to["references"])[path]) ||
+				slices.Contains(c.stored.failedBuilds, path)
 		}
 	}
 
 	return false
 }
 
-// await calls done until it returns true or an error.
-func (a applier) await(id identity, done func() (bool, error)) error {
-	for pause := firstPause; ; {
-		if ok, err := done(); ok || err != nil {
-			return err
-		}
-
-		if !sleep.For(a.ctx, pause) {
-			return a.ctx.Err()
-		}
-
-		if pause < lastPause && 2*pause >= lastPause && a.waiting != nil {
+// announce returns a function that reports the wait for a record.
+func (a applier) announce(id identity) func() {
+	return func() {
+		if a.waiting != nil {
 			a.waiting(id.String())
 		}
+	}
+}
 
-		pause = min(2*pause, lastPause)
+// failedBuildsIn returns the paths of the references in an output whose build has failed.
+func failedBuildsIn(references any) (paths []string) {
+	for _, item := range asList(references) {
+		if r := asObject(item); asObject(r["build"])["status"] == contract.BuildFailed {
+			paths = append(paths, asText(r["path"]))
+		}
+	}
+
+	return paths
+}
+
+// noteFailedBuilds explains the update of a contract that repeats builds.
+func (c *Change) noteFailedBuilds() {
+	if paths := c.stored.failedBuilds; paths != nil && c.Note == "" {
+		c.Note = "the build of the reference " + strings.Join(paths, " and ") + " has failed, and is repeated"
 	}
 }

@@ -190,8 +190,8 @@ func (p *Plan) compare(wanted, r *record) {
 	}
 
 	kept := withParts(id.kind, to, from)
-	if !equal(from, kept) {
-		p.add(Update, id, r, from, kept)
+	if !equal(from, kept) || r.failedBuilds != nil {
+		p.add(Update, id, r, from, kept).noteFailedBuilds()
 	} else if r.needsKey() {
 		p.add(Claim, id, r, from, from)
 	}

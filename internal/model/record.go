@@ -171,6 +171,8 @@ type record struct {
 	version  json.Number
 	status   string
 	findings []op.GuardFinding
+	// failedBuilds are the paths of the references of a contract whose build has failed.
+	failedBuilds []string
 }
 
 // The values of record.status that all kinds share.

@@ -1,19 +1,12 @@
 package verbs
 
 import (
-	"errors"
-	"fmt"
-	"strings"
-	"time"
-
 	"github.com/spf13/cobra"
 
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/registry/contract"
-	"github.com/weir-store/weir/core/slicesx"
-	"github.com/weir-store/weir/internal/sleep"
+	"github.com/weir-store/weir/internal/builds"
 )
 
 // awaitReferences makes contract set wait until its references apply to the existing objects.
@@ -25,54 +18,27 @@ func (v *verb) awaitReferences() {
 			return nil
 		}
 
-		return AwaitReferences(c, v.target, set.Type)
+		return reportBuilds(c, v.target, set.Type)
 	}
 }
 
-// AwaitReferences waits until no reference of a type's contract is being built. It warns of dangling references, and
-// returns an error if a build has failed. The timeout applies to each call.
-func AwaitReferences(c *cobra.Command, target *remote.Target, typ string) error {
+// reportBuilds waits for the builds of a type's contract, and warns of dangling references. The timeout applies to each
+// call.
+func reportBuilds(c *cobra.Command, target *remote.Target, typ string) error {
 	runner, endpoint, err := target.Connect(false)
 	if err != nil {
 		return err
 	}
 
-	runner = target.Renewing(target.Patient(runner), endpoint)
-	for round := 0; ; round++ {
-		now, err := contract.Get.Call(c.Context(), runner, contract.GetInput{Type: typ})
-		if err != nil {
-			return fmt.Errorf("the contract was set, but its builds have an unknown status; see weir contract get: %w", err)
-		}
+	references, err := builds.AwaitReferences(c.Context(), target.Renewing(target.Patient(runner), endpoint), typ, func() {
+		c.PrintErrln("applying the references to the existing objects; this continues if you interrupt the command")
+	})
 
-		if !now.IsBuilding() {
-			return reportBuilds(c, &now.Contract)
-		}
-
-		if round == 8 {
-			c.PrintErrln("applying the references to the existing objects; this continues if you interrupt the command")
-		}
-
-		sleep.For(c.Context(), min(10*time.Millisecond<<min(round, 7), time.Second))
-	}
-}
-
-func reportBuilds(c *cobra.Command, built *contract.Contract) (failures error) {
-	for _, r := range built.References {
-		b := optional.Or(r.Build, contract.ReferenceBuild{})
-		if b.Status == contract.BuildFailed {
-			const format = "the build of the reference %s failed (%s); to repeat it, set existing to false and then to true"
-			failures = errors.Join(failures, fmt.Errorf(format, r.Path, b.Cause))
-		}
-
-		if n := optional.Or(b.Dangling, 0); n > 0 {
-			text := fmt.Sprintf("objects without a valid target at %s: %d", r.Path, n)
-			if shown := b.ObjectIDs[:min(len(b.ObjectIDs), namedObjects)]; len(shown) > 0 {
-				text += ", such as " + strings.Join(slicesx.Strings(shown), ", ")
-			}
-
-			printWarning(c, text+"; find them with weir contract check")
+	for _, r := range references {
+		if x, ok := builds.Dangling(r); ok {
+			WarnOf(c, &[]op.GuardFinding{x})
 		}
 	}
 
-	return failures
+	return err
 }

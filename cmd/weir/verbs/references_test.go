@@ -20,7 +20,11 @@ func TestContractSetWaitsForItsReferences(t *testing.T) {
 		flag, last, want string
 		calls, status    int
 	}{
-		{"--reason=a", `{"status":"ready","dangling":2,"object_ids":["` + id + `"]}`, "at data.to: 2, such as " + id, 3, 0},
+		{
+			"--reason=a", `{"status":"ready","has_dangling":true,"examined":9,"dangling":2,"object_ids":["` + id + `"]}`,
+			"2 of 9 objects have no valid target at data.to, such as " + id, 3, 0,
+		},
+		{"--reason=a", `{"status":"ready","has_dangling":true}`, "some objects have no valid target at data.to", 3, 0},
 		{"--reason=a", `{"status":"failed","cause":"archived"}`, "", 3, 1},
 		{"--no-wait", `{"status":"failed"}`, "building", 1, 0},
 	} {

@@ -1,0 +1,53 @@
+package model_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/weir-store/weir/core/objects/references"
+	"github.com/weir-store/weir/core/registry/contract"
+	"github.com/weir-store/weir/internal/model"
+	"github.com/weir-store/weir/tests/testkit"
+	worker "github.com/weir-store/weir/worker/references"
+)
+
+func TestApplyRepeatsAFailedBuildOfAReference(t *testing.T) {
+	t.Parallel()
+	const text = `app: blog
+types:
+  post: {schema: {}}
+  comment:
+    schema: {properties: {post: {type: string}}}
+    references: [{path: data.post, type: post, on_delete: restrict}]
+`
+
+	s := testkit.New(t)
+	w := &world{t: t, admin: s.Admin()}
+	w.do("object.create", `{"type":"comment","data":{"post":"none"}}`)
+	w.do("contract.set", `{"type":"post","schema":{},"model_key":"blog/post"}`)
+	w.do("contract.set", `{"type":"comment","schema":{"properties":{"post":{"type":"string"}}},"model_key":"blog/comment",
+		"references":[{"path":"data.post","type":"post","on_delete":"restrict","existing":true}]}`)
+	w.expectChanges(text, plain)
+
+	c := testkit.Do(t, w.admin, contract.Get.Call, contract.GetInput{Type: "comment"})
+	damaged := references.BuildInput{ContractID: c.ID, Path: "data.post", Version: c.Version, Unreadable: true}
+	testkit.Do(t, s.Gateway.System(), references.BuildStep.Call, damaged)
+
+	plan := w.expectChanges(text, plain, "update contract comment")
+	if t.Failed() || !strings.Contains(plan.Changes[0].Note, "data.post has failed") {
+		t.Fatalf("the diff has the changes %+v, want one with a note on the failed build", plan.Changes)
+	}
+
+	s.Lead(worker.Task(s.Gateway))
+	if err := plan.Apply(t.Context(), model.Run{Runner: w.admin}); err != nil {
+		t.Fatalf("apply after a failed build: %v", err)
+	}
+
+	isDangling := func(x model.Problem) bool { return strings.Contains(x.Detail, "some objects have no valid target") }
+	if !slices.ContainsFunc(plan.Findings, isDangling) {
+		t.Errorf("an apply without data.read has the findings %v, want a dangling reference without numbers", plan.Findings)
+	}
+
+	w.expectChanges(text, plain)
+}
