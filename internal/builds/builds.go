@@ -84,7 +84,7 @@ func Dangling(r contract.ObjectReference) (op.GuardFinding, bool) {
 
 	x := op.GuardFinding{
 		Code: "reference-dangling", Pointer: "/references", Detail: "some objects have no valid target at " + r.Path,
-		Fix: "list them with weir contract check, and those of all users with --all-data and the permission data.read",
+		Fix: "list them with weir contract check, and add --all-data for all users, which needs the permission data.read",
 	}
 
 	if b.Dangling != nil {

@@ -157,16 +157,11 @@ func (a applier) addRenames(c *Change) error {
 // writeContracts returns a phase that sets the contracts whose change has a direction, and waits for their references.
 func (a applier) writeContracts(d direction) func() error {
 	return func() error {
-		changes := a.directed(contractKind, d, Create, Update, Claim)
-		if len(changes) == 0 && d == tightens {
-			return nil // the later phase waits for the builds of an interrupted apply
-		}
-
-		if err := a.forEach(changes, a.writeContract); err != nil {
+		if err := a.forEach(a.directed(contractKind, d, Create, Update, Claim), a.writeContract); err != nil {
 			return err
 		}
 
-		return a.awaitReferences()
+		return a.awaitReferences(d)
 	}
 }
 

@@ -152,12 +152,14 @@ func examples(build object) string {
 	return ", such as " + strings.Join(ids[:min(len(ids), maxExamples)], ", ")
 }
 
-// awaitReferences waits for the builds of the model's references. It adds a finding for each one that a build of this
-// apply has found dangling.
-func (a applier) awaitReferences() error {
+// awaitReferences waits for the builds of the contracts that are complete after the changes in a direction. The first
+// phase includes the unchanged ones. It adds a finding for each reference that a build of this apply has found dangling.
+func (a applier) awaitReferences(d direction) error {
+	later := a.directed(contractKind, shifts, Create, Update, Claim)
 	for _, wanted := range a.model.records.sorted(contractKind) {
 		id := wanted.identity
-		if len(asObject(wanted.fields["references"])) == 0 {
+		isLater := slices.ContainsFunc(later, func(c *Change) bool { return c.identity == id })
+		if isLater != (d == shifts) || len(asObject(wanted.fields["references"])) == 0 {
 			continue
 		}
 

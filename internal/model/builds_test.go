@@ -1,7 +1,7 @@
 package model_test
 
 import (
-	"slices"
+	"fmt"
 	"strings"
 	"testing"
 
@@ -39,15 +39,19 @@ types:
 		t.Fatalf("the diff has the changes %+v, want one with a note on the failed build", plan.Changes)
 	}
 
+	// The contract of post is set in an earlier phase, which must not end at the failed build.
+	changed := edited(t, text, "post: {schema: {}}", "post: {schema: {}, label: [data.title]}",
+		"{type: string}}}", "{type: string}}, required: [post]}")
+	plan = w.diff(changed, model.Options{AllowMisfits: true})
+
 	s.Lead(worker.Task(s.Gateway))
 	if err := plan.Apply(t.Context(), model.Run{Runner: w.admin}); err != nil {
 		t.Fatalf("apply after a failed build: %v", err)
 	}
 
-	isDangling := func(x model.Problem) bool { return strings.Contains(x.Detail, "some objects have no valid target") }
-	if !slices.ContainsFunc(plan.Findings, isDangling) {
-		t.Errorf("an apply without data.read has the findings %v, want a dangling reference without numbers", plan.Findings)
+	if got := fmt.Sprint(plan.Findings); strings.Count(got, "some objects have no valid target") != 1 {
+		t.Errorf("an apply without data.read has the findings %s, want one dangling reference without numbers", got)
 	}
 
-	w.expectChanges(text, plain)
+	w.expectChanges(changed, plain)
 }

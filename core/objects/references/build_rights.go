@@ -79,7 +79,7 @@ type history struct {
 	planner *planner
 	object  *objects.Header
 	current []urn.ID
-	// found has those of the current values that a version has, by its number.
+	// found has, by the number of a version, the current values that it contains.
 	found map[uint64][]urn.ID
 }
 
