@@ -44,7 +44,9 @@ func Await(ctx context.Context, slow func(), done func() (bool, error)) error {
 
 // AwaitReferences waits until no reference of a type's contract is being built, and returns the references. If a build
 // has failed, it returns an error too.
-func AwaitReferences(ctx context.Context, runner op.Runner, typ string, slow func()) ([]contract.ObjectReference, error) {
+func AwaitReferences(
+	ctx context.Context, runner op.Runner, typ string, slow func(),
+) ([]contract.ObjectReference, error) {
 	var c contract.ContractVersion
 	err := Await(ctx, slow, func() (_ bool, err error) {
 		c, err = contract.Get.Call(ctx, runner, contract.GetInput{Type: typ})
@@ -84,7 +86,7 @@ func Dangling(r contract.ObjectReference) (op.GuardFinding, bool) {
 
 	x := op.GuardFinding{
 		Code: "reference-dangling", Pointer: "/references", Detail: "some objects have no valid target at " + r.Path,
-		Fix: "list them with weir contract check, and add --all-data for all users, which needs the permission data.read",
+		Fix: "list them with weir contract check, and add --all-data if you have the permission data.read",
 	}
 
 	if b.Dangling != nil {

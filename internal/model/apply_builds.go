@@ -153,7 +153,7 @@ func examples(build object) string {
 }
 
 // awaitReferences waits for the builds of the contracts that are complete after the changes in a direction. The first
-// phase includes the unchanged ones. It adds a finding for each reference that a build of this apply has found dangling.
+// phase includes the unchanged ones. It adds a finding for each reference whose new build has dangling values.
 func (a applier) awaitReferences(d direction) error {
 	later := a.directed(contractKind, shifts, Create, Update, Claim)
 	for _, wanted := range a.model.records.sorted(contractKind) {

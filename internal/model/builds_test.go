@@ -26,7 +26,8 @@ types:
 	w := &world{t: t, admin: s.Admin()}
 	w.do("object.create", `{"type":"comment","data":{"post":"none"}}`)
 	w.do("contract.set", `{"type":"post","schema":{},"model_key":"blog/post"}`)
-	w.do("contract.set", `{"type":"comment","schema":{"properties":{"post":{"type":"string"}}},"model_key":"blog/comment",
+	w.do("contract.set", `{"type":"comment","schema":{"properties":{"post":{"type":"string"}}},
+		"model_key":"blog/comment",
 		"references":[{"path":"data.post","type":"post","on_delete":"restrict","existing":true}]}`)
 	w.expectChanges(text, plain)
 

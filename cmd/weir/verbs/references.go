@@ -30,7 +30,8 @@ func reportBuilds(c *cobra.Command, target *remote.Target, typ string) error {
 		return err
 	}
 
-	references, err := builds.AwaitReferences(c.Context(), target.Renewing(target.Patient(runner), endpoint), typ, func() {
+	runner = target.Renewing(target.Patient(runner), endpoint)
+	references, err := builds.AwaitReferences(c.Context(), runner, typ, func() {
 		c.PrintErrln("applying the references to the existing objects; this continues if you interrupt the command")
 	})
 

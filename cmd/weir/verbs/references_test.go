@@ -21,7 +21,8 @@ func TestContractSetWaitsForItsReferences(t *testing.T) {
 		calls, status    int
 	}{
 		{
-			"--reason=a", `{"status":"ready","has_dangling":true,"examined":9,"dangling":2,"object_ids":["` + id + `"]}`,
+			"--reason=a",
+			`{"status":"ready","has_dangling":true,"examined":9,"dangling":2,"object_ids":["` + id + `"]}`,
 			"2 of 9 objects have no valid target at data.to, such as " + id, 3, 0,
 		},
 		{"--reason=a", `{"status":"ready","has_dangling":true}`, "some objects have no valid target at data.to", 3, 0},

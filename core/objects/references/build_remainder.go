@@ -21,7 +21,9 @@ type remainder struct {
 }
 
 func (r *referrer) remainderOf(d *contract.Declared) (remainder, bool) {
-	return slicesx.Find(r.Remainders, func(x remainder) bool { return x.ContractID == d.ContractID && x.Path == d.Path })
+	return slicesx.Find(r.Remainders, func(x remainder) bool {
+		return x.ContractID == d.ContractID && x.Path == d.Path
+	})
 }
 
 // nextRemainder returns the remainder of a reference after a change, if it has one. was is the row before the change.
@@ -56,5 +58,10 @@ func (r *referrer) remaining(d *contract.Declared, item BuildItem) []urn.ID {
 		return item.Targets
 	}
 
-	return slices.DeleteFunc(slices.Clone(item.Targets), func(id urn.ID) bool { return !slices.Contains(left.Values, id) })
+	return among(item.Targets, left.Values)
+}
+
+// among returns the IDs that some others include.
+func among(ids, others []urn.ID) []urn.ID {
+	return slices.DeleteFunc(slices.Clone(ids), func(id urn.ID) bool { return !slices.Contains(others, id) })
 }

@@ -23,7 +23,7 @@ func (x *comparison) keptTargets(tx *op.Tx, r *referrer, d *contract.Declared) (
 
 	present, err := x.askPresent(tx, d)
 
-	return slices.DeleteFunc(slices.Clone(l.Targets), func(id urn.ID) bool { return !slices.Contains(present, id) }), err
+	return among(l.Targets, present), err
 }
 
 // askPresent returns the IDs that a reference has after the change, from the basis.

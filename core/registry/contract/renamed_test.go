@@ -19,7 +19,8 @@ func TestEntriesOfAnInputHaveTheBudgetOfAValidation(t *testing.T) {
 	trial := `"type":"order","schema":{},"renamed":{` + strings.Join(entries, ",") + "}"
 	order := func(lines int) string { return `"data":{"lines":[` + strings.Repeat("0,", lines) + `{"a0":1,"b0":2}]}` }
 
-	story.New(t, testkit.New(t)).Play(`una contract.validate {` + trial + "," + order(10_000) + `} -> errors.*.code=renamed
+	s := story.New(t, testkit.New(t))
+	s.Play(`una contract.validate {` + trial + "," + order(10_000) + `} -> errors.*.code=renamed
 		una contract.validate {` + trial + "," + order(100_000) + `} -> evaluation-limit
 		una object.create {"type":"order",` + order(100_000) + `}
 		una contract.check {` + trial + `} -> items.0.errors.*.code=evaluation-limit`)
