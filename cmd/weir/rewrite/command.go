@@ -63,7 +63,7 @@ func Command(target *remote.Target) *cobra.Command {
 	f.StringVar((*string)(&o.list.ScopeID), "scope-id", "", "only objects in this scope")
 	f.StringVar((*string)(&o.list.EnvironmentID), "environment-id", "",
 		"only objects in this environment, and those shared into it")
-	f.BoolVar(&o.dryRun, "dry-run", false, "count the changes and show some of them, but change nothing")
+	f.BoolVar(&o.dryRun, "dry-run", false, "have the store try the changes, and show some of them, but change nothing")
 	f.BoolVar(&o.allowExposure, "allow-exposure", false,
 		"also change the objects in which a redacted value gets a path that is not redacted")
 	f.StringVar(&o.resume, "resume", "",
@@ -134,7 +134,7 @@ func (o *options) run(c *cobra.Command, target *remote.Target) error {
 
 	err := r.run(ctx)
 	r.progress.Clear()
-	r.report.warn(r.moves.warning())
+	r.report.warnLast(r.moves.warning())
 
 	return r.report.print(target, err)
 }

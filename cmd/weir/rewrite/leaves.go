@@ -1,9 +1,11 @@
 package rewrite
 
 import (
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
+	"unicode"
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/datapath"
@@ -11,17 +13,14 @@ import (
 	"github.com/weir-store/weir/core/slicesx"
 )
 
-// minPart is the length from which a value is also searched within longer ones.
-const minPart = 4
-
 // field has the texts of the strings, numbers and booleans at a path, which steps into lists.
 type field struct {
 	path   rename.Path
-	values map[string]bool
+	values []string
 }
 
 // fields are the fields of some data, by their spelled paths.
-type fields map[string]*field
+type fields map[string]field
 
 func fieldsOf(data canon.Value) fields {
 	all := fields{}
@@ -47,54 +46,36 @@ func (all fields) add(v canon.Value, path rename.Path) {
 		return
 	}
 
-	name := datapath.Spell(datapath.Of(path...))
-	if all[name] == nil {
-		all[name] = &field{path, map[string]bool{}}
-	}
-	all[name].values[text] = true
+	name := spell(path)
+	all[name] = field{path, append(all[name].values, text)}
 }
 
-func (all fields) has(name, value string) bool { return all[name] != nil && all[name].values[value] }
+func spell(path rename.Path) string { return datapath.Spell(datapath.Of(path...)) }
 
-// without removes the values that other data have at the same path.
-func (all fields) without(other fields) fields {
-	for name, f := range all {
-		for value := range f.values {
-			if other.has(name, value) {
-				delete(f.values, value)
-			}
-		}
+// names returns the spelled paths in order.
+func (all fields) names() []string { return slices.Sorted(maps.Keys(all)) }
 
-		if len(f.values) == 0 {
-			delete(all, name)
-		}
-	}
-
-	return all
+// sameAt reports whether other data have the same values at a spelled path.
+func (all fields) sameAt(name string, other fields) bool {
+	return slices.Equal(all[name].values, other[name].values)
 }
 
-// takenFrom returns the values that are also in a source. With parts, it is enough to contain one of the source.
-func (f *field) takenFrom(source *field, parts bool) (values []string) {
-	for value := range f.values {
-		if source.values[value] || (parts && source.isPartOf(value)) {
-			values = append(values, value)
+// within returns the values at a path and below it.
+func (all fields) within(parent rename.Path) (values []string) {
+	for _, f := range all {
+		if begins(f.path, parent) {
+			values = append(values, f.values...)
 		}
 	}
 
 	return values
 }
 
-func (f *field) isPartOf(text string) bool {
-	for value := range f.values {
-		if len(value) >= minPart && strings.Contains(text, value) {
-			return true
-		}
-	}
-
-	return false
+func begins(path, prefix rename.Path) bool {
+	return len(path) >= len(prefix) && slices.Equal(path[:len(prefix)], prefix)
 }
 
-// varied returns data with other values of the same form at a path.
+// varied returns data with other values of the same form at a path and below it.
 func varied(v canon.Value, path rename.Path) canon.Value {
 	switch {
 	case v.Kind == canon.Array:
@@ -103,6 +84,10 @@ func varied(v canon.Value, path rename.Path) canon.Value {
 		if member, ok := v.Get(path[0]); ok {
 			return v.With(path[0], varied(member, path[1:]))
 		}
+	case v.Kind == canon.Object:
+		v.Members = slicesx.Map(v.Members, func(m canon.Member) canon.Member {
+			return canon.Member{Name: m.Name, Value: varied(m.Value, nil)}
+		})
 	case v.Kind == canon.Bool:
 		v.Bool = !v.Bool
 	case v.Text != "":
@@ -112,17 +97,31 @@ func varied(v canon.Value, path rename.Path) canon.Value {
 	return v
 }
 
-// variedText changes the first digit, so that a number or a date stays one. A text without digits gets longer.
+// variedText changes a text throughout, so that most of its parts differ too. A number or a timestamp stays one: digits
+// only get smaller, and a letter after a digit stays.
 func variedText(text string) string {
-	at := strings.IndexAny(text, "0123456789")
-	if at < 0 {
-		return text + "x"
+	var previous rune
+	changed := strings.Map(func(r rune) rune {
+		followsDigit := unicode.IsDigit(previous)
+		previous = r
+		partner := ((r - 1) ^ 1) + 1 // swaps a and b, c and d, and so on
+
+		switch {
+		case '2' <= r && r <= '9':
+			return r - 1
+		case unicode.IsLetter(r) && unicode.IsLetter(partner) && !followsDigit:
+			return partner
+		}
+
+		return r
+	}, text)
+	if changed != text {
+		return changed
 	}
 
-	digit := "1"
-	if text[at] == '1' {
-		digit = "2"
+	if at := strings.IndexAny(text, "01"); at >= 0 {
+		return text[:at] + "2" + text[at+1:]
 	}
 
-	return text[:at] + digit + text[at+1:]
+	return text + "x"
 }

@@ -3,7 +3,6 @@ package rewrite
 import (
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -11,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/rename"
 	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -21,19 +21,24 @@ const (
 	maxTrialsOfPair = 3
 	// maxNamedMoves is the number of moves that the warning names.
 	maxNamedMoves = 3
+	// minPart is the length from which a value is also searched within longer ones.
+	minPart = 4
 )
 
-// suspect is a path at which an edit has written values that were at another one. That can be a coincidence.
+// suspect is a path whose values an edit may have used for those at other paths.
 type suspect struct {
-	edit     *edit
-	from, to string
-	source   *field
-	values   []string
-	// lost is a redaction of the source that does not cover the target; empty if the suspect needs only a warning.
-	lost urn.ID
+	edit   *edit
+	source rename.Path
+	// values are those at the source, and after is the result of the edit.
+	values []string
+	after  fields
+	// targets are the spelled paths that may depend on the source.
+	targets []string
+	// rule hides the source and none of the targets; empty if the suspect needs only a warning.
+	rule urn.ID
 }
 
-func (s *suspect) pair() string { return s.from + " to " + s.to }
+func (s *suspect) pair() string { return spell(s.source) + " to " + s.targets[0] }
 
 // moves collects the pairs of paths between which values move without an entry in renamed.
 type moves struct {
@@ -82,27 +87,34 @@ func (m *moves) warning() string {
 		"follow, including those that you cannot see; for a rename, add the paths to renamed in the contract"
 }
 
-// checkMoves skips the edits that expose a redacted value, and notes other moves for the warning. A trial separates a
-// move from a coincidence: the transform runs again with another value at the source.
+// checkMoves skips the edits that expose a redacted value, and notes the moves of the others for the warning.
 func (r *rewrite) checkMoves(ctx context.Context, edits []*edit) error {
-	var all []*suspect
+	var exposures, copies []*suspect
 	for _, e := range edits {
-		all = append(all, r.suspectsOf(e)...)
+		before := fieldsOf(e.before)
+		after := fieldsOf(e.after)
+		written := slices.DeleteFunc(after.names(), func(name string) bool { return after.sameAt(name, before) })
+
+		whole := suspect{edit: e, after: after, targets: written}
+		copies = append(copies, r.copiesIn(whole, before)...)
+		if !r.allowExposure {
+			exposures = append(exposures, r.exposuresIn(whole, before)...)
+		}
 	}
 
-	for some := range slices.Chunk(all, op.MaxLimit) {
-		results, err := r.transform.apply(ctx, slicesx.Map(some, (*suspect).trial))
+	for some := range slices.Chunk(append(exposures, copies...), op.MaxLimit) {
+		confirmed, err := r.confirm(ctx, some)
 		if err != nil {
 			return err
 		}
 
-		for i, s := range some {
+		for _, s := range confirmed {
 			switch {
-			case s.isCoincidence(results[i]):
-			case s.lost == "":
-				r.moves.add(s)
-			case s.edit.skip == nil:
+			case s.edit.skip != nil:
+			case s.rule != "":
 				s.edit.skip = s.exposure()
+			default:
+				r.moves.add(s)
 			}
 		}
 	}
@@ -110,30 +122,54 @@ func (r *rewrite) checkMoves(ctx context.Context, edits []*edit) error {
 	return nil
 }
 
-// suspectsOf returns the suspects of an edit that need a trial.
-func (r *rewrite) suspectsOf(e *edit) (all []*suspect) {
-	before := fieldsOf(e.before)
-	written := fieldsOf(e.after).without(before)
-	targets := slices.Sorted(maps.Keys(written))
+// exposuresIn returns a suspect for each hidden path with a value, if the edit writes paths that are less hidden.
+func (r *rewrite) exposuresIn(whole suspect, before fields) (all []*suspect) {
+	hidden := r.guards.hiddenIn(whole.edit.object)
 
-	for _, from := range slices.Sorted(maps.Keys(before)) {
-		source := before[from]
-		names := r.guards.renamed.Of(source.path)
-		hiding := r.guards.hiding(e.object, source.path)
+	for _, source := range hidden {
+		s := whole
+		s.source = source.path
+		s.rule = source.rule.id
+		if s.values = before.within(source.path); s.values == nil {
+			continue
+		}
 
-		for _, to := range targets {
-			values := written[to].takenFrom(source, hiding != nil)
-			if values == nil || names.Has(written[to].path) {
-				continue
+		s.targets = slices.DeleteFunc(slices.Clone(s.targets), func(name string) bool {
+			return slices.ContainsFunc(hidden, func(h hiddenPath) bool { return h.protects(s.after[name].path, source) })
+		})
+		if len(s.targets) > 0 {
+			all = append(all, &s)
+		}
+	}
+
+	return all
+}
+
+// copiesIn returns a suspect for each path that gets a value of another one, unless renamed joins the two.
+func (r *rewrite) copiesIn(whole suspect, before fields) (all []*suspect) {
+	holders := map[string][]string{}
+	for name, f := range before {
+		for _, value := range slicesx.SortUnique(slices.Clone(f.values)) {
+			holders[value] = append(holders[value], name)
+		}
+	}
+
+	for _, to := range whole.targets {
+		var sources []string
+		for _, value := range slicesx.SortUnique(slices.Clone(whole.after[to].values)) {
+			if !slices.Contains(holders[value], to) {
+				sources = append(sources, holders[value]...)
 			}
+		}
 
-			s := &suspect{edit: e, from: from, to: to, source: source, values: values}
-			if !r.allowExposure {
-				s.lost = lostRule(hiding, r.guards.hiding(e.object, written[to].path))
-			}
-
-			if s.lost != "" || r.moves.wantsTrial(s) {
-				all = append(all, s)
+		joined := r.guards.renamed.Of(whole.after[to].path)
+		for _, from := range slicesx.SortUnique(sources) {
+			s := whole
+			s.source = before[from].path
+			s.values = before[from].values
+			s.targets = []string{to}
+			if !joined.Has(s.source) && r.moves.wantsTrial(&s) {
+				all = append(all, &s)
 			}
 		}
 	}
@@ -141,29 +177,62 @@ func (r *rewrite) suspectsOf(e *edit) (all []*suspect) {
 	return all
 }
 
-// trial returns the object with other values at the source.
-func (s *suspect) trial() objects.Object {
-	o := *s.edit.object
-	o.Data = varied(s.edit.before, s.source.path).Append(nil)
+// confirm returns the suspects with the targets that do depend on their source. These change if the transform gets
+// other values at the source, and do not change if it gets the same data again, as a time or a random ID would.
+func (r *rewrite) confirm(ctx context.Context, all []*suspect) ([]*suspect, error) {
+	trial := func(s *suspect) objects.Object {
+		o := *s.edit.object
+		o.Data = varied(s.edit.before, s.source).Append(nil)
 
-	return o
-}
-
-// isCoincidence reports whether the result of the trial has the same values at the target.
-func (s *suspect) isCoincidence(trial result) bool {
-	data, f := canon.Parse(trial.data)
-	if trial.skip != nil || f != nil {
-		return false
+		return o
 	}
 
-	after := fieldsOf(data)
+	all, err := r.eliminate(ctx, all, trial, func(s *suspect, target string, got fields) bool {
+		return got.sameAt(target, s.after)
+	})
+	if err != nil {
+		return nil, err
+	}
 
-	return !slices.ContainsFunc(s.values, func(value string) bool { return !after.has(s.to, value) })
+	original := func(s *suspect) objects.Object { return *s.edit.object }
+
+	return r.eliminate(ctx, all, original, func(s *suspect, target string, got fields) bool {
+		return len(got) > 0 && !got.sameAt(target, s.after) && !s.isContainedIn(target)
+	})
+}
+
+// eliminate runs the transform on an input for each suspect, and removes the targets that the result clears. It returns
+// the suspects that have any left. A run that fails has no fields.
+func (r *rewrite) eliminate(
+	ctx context.Context, all []*suspect, input func(*suspect) objects.Object, clears func(*suspect, string, fields) bool,
+) (left []*suspect, _ error) {
+	results, err := r.transform.apply(ctx, slicesx.Map(all, input))
+	if err != nil {
+		return nil, err
+	}
+
+	for i, s := range all {
+		data, _ := canon.Parse(results[i].data) // null if the run has failed
+		got := fieldsOf(data)
+		s.targets = slices.DeleteFunc(s.targets, func(target string) bool { return clears(s, target, got) })
+		if len(s.targets) > 0 {
+			left = append(left, s)
+		}
+	}
+
+	return left, nil
+}
+
+// isContainedIn reports whether a value at a target contains one of the source.
+func (s *suspect) isContainedIn(target string) bool {
+	text := strings.Join(s.after[target].values, "\n")
+
+	return slices.ContainsFunc(s.values, func(v string) bool { return len(v) >= minPart && strings.Contains(text, v) })
 }
 
 func (s *suspect) exposure() *reason {
-	const format = "%s would show the value of %s, which %s hides; check the new path, and add the two to renamed in " +
+	const format = "%s depends on the value of %s, which %s hides; check the new path, and add the two to renamed in " +
 		"the contract, or use --allow-exposure"
 
-	return &reason{causeExposure, fmt.Sprintf(format, s.to, s.from, s.lost)}
+	return &reason{causeExposure, fmt.Sprintf(format, s.targets[0], spell(s.source), s.rule)}
 }

@@ -42,6 +42,9 @@ const (
 	maxWarnings = 10
 )
 
+const notChecked = "a dry run tries the changes in small batches, each on the current data; it misses quotas, rate " +
+	"limits, and conflicts between batches, such as two objects that get the same unique value"
+
 // reason is the cause for which an object is skipped.
 type reason struct{ cause, detail string }
 
@@ -68,6 +71,8 @@ type summary struct {
 	SkippedObjects   []skipped      `json:"skipped_objects"`
 	Samples          []sample       `json:"samples,omitempty"`
 	Warnings         []string       `json:"warnings,omitempty"`
+	// NotChecked is notChecked in a dry run.
+	NotChecked string `json:"not_checked,omitempty"`
 }
 
 type skipped struct {
@@ -92,6 +97,9 @@ type report struct {
 
 func newReport(c *cobra.Command, o *options) *report {
 	s := summary{DryRun: o.dryRun, AllData: o.list.AllData, SkippedByCause: map[string]int{}, SkippedObjects: []skipped{}}
+	if o.dryRun {
+		s.NotChecked = notChecked
+	}
 
 	return &report{command: c, summary: s}
 }
@@ -123,6 +131,13 @@ func (r *report) warn(text string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if text != "" && len(r.Warnings) < maxWarnings && !slices.Contains(r.Warnings, text) {
+		r.Warnings = append(r.Warnings, text)
+	}
+}
+
+// warnLast adds a warning after the last page, however many there are.
+func (r *report) warnLast(text string) {
+	if text != "" {
 		r.Warnings = append(r.Warnings, text)
 	}
 }
@@ -163,7 +178,7 @@ func (r *report) addReply(changes int, reply *op.Reply) {
 	}
 }
 
-// addPlanned adds the changes of a dry run. Its samples are the oldest objects, whichever page is done first.
+// addPlanned adds a batch that a dry run has tried. Its samples are the oldest objects, whichever page is done first.
 func (r *report) addPlanned(changes []*change) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -222,8 +237,7 @@ func (r *report) printNotes() {
 
 	switch {
 	case r.DryRun:
-		r.command.PrintErrln("note: nothing was changed; a dry run checks the schemas of the contracts that you can read, " +
-			"but the store can refuse a change for other reasons")
+		r.command.PrintErrln("note: nothing was changed;", r.NotChecked)
 	case r.Complete && r.Skipped > 0 && r.RequestID != "":
 		r.command.PrintErrln("note: to try the skipped objects again, repeat the command with --resume", r.RequestID)
 	}

@@ -104,9 +104,7 @@ func (r *rewrite) changePage(ctx context.Context, page []objects.Object) error {
 		return err
 	}
 
-	if r.dryRun {
-		r.report.addPlanned(changes)
-	} else if err := r.write(ctx, changes); err != nil {
+	if err := r.write(ctx, changes); err != nil {
 		return err
 	}
 
@@ -181,21 +179,19 @@ type edit struct {
 }
 
 // admit returns the changes for the edits that pass the checks, and reports the others.
-func (r *rewrite) admit(ctx context.Context, edits []*edit) (changes []*change, err error) {
+func (r *rewrite) admit(ctx context.Context, edits []*edit) (changes []*change, _ error) {
 	if err := r.checkMoves(ctx, edits); err != nil {
 		return nil, err
 	}
 
 	for _, e := range edits {
-		if e.skip == nil && r.dryRun { // the store checks a real change
-			if e.skip, err = r.guards.validate(ctx, e); err != nil {
-				return nil, err
-			}
-		}
-
 		if e.skip != nil {
 			r.report.skip(e.object.ID, e.skip)
 			continue
+		}
+
+		if r.dryRun {
+			r.guards.predictWarning(e.after)
 		}
 
 		changes = append(changes, r.newChange(e.object, e.patch.Append(nil)))

@@ -70,6 +70,22 @@ func TestConcurrentWritesAreKept(t *testing.T) {
 	w.expect(one, `{"mine":true,"n":6}`, `{"n":50}`, one)
 }
 
+func TestConflictBesideADeniedObject(t *testing.T) {
+	w := newWorld(t)
+	ids := w.counters(w.Ann, 2)
+	w.rule("access", `{"action":"read"}`, "object", ids[0])
+	overtaken := &onBatch{Runner: w.Admin(), handle: func(n int, _ *op.Call, run runCall) (*op.Reply, error) {
+		if n == 1 {
+			w.Call(w.Ann, "object.patch", `{"id":%q,"patch":{"n":5}}`, ids[1])
+		}
+		return run()
+	}}
+
+	s := w.summary(overtaken, 1, "--jq", increment, "--all-data", "--filter", "data.n = 0 OR data.n = 5")
+	s.expect(t, 1, 0, map[string]int{"read-denied": 1})
+	w.expect(`{"n":6}`)
+}
+
 func TestObjectThatAlwaysConflictsIsSkipped(t *testing.T) {
 	w := newWorld(t)
 	ids := w.counters(w.Ann, 2)
@@ -160,6 +176,9 @@ func TestRewriteInABranch(t *testing.T) {
 	w.create(w.Private, zero, `{"n":"text"}`)
 	branch := w.NewID(w.Private, "environment.create", `{"name":"try","branch":true}`)
 	inBranch := remote.Adjusting(w.Private, func(call *op.Call) { call.Trace.EnvironmentID = urn.ID(branch) })
+
+	dry := w.summary(w.Private, 1, "--branch", branch, "--jq", increment, "--dry-run")
+	dry.expect(t, 1, 0, map[string]int{"transform-failed": 1})
 
 	id := w.summary(w.Private, 1, "--branch", branch, "--jq", increment).RequestID
 	w.weir(w.Private, 2, "--jq", increment, "--resume", id)

@@ -111,15 +111,13 @@ func TestProgramFailsForOneObject(t *testing.T) {
 func TestDryRun(t *testing.T) {
 	w := newWorld(t)
 	ids := w.create(w.Admin(), `{"phone":"1"}`, `{}`)
-	calls := &onBatch{Runner: w.Admin()}
 
-	out, messages := w.weir(calls, 1, "--dry-run", "--jq", `.mobile = .phone | del(.phone)`)
+	out, messages := w.weir(w.Admin(), 1, "--dry-run", "--jq", `.mobile = .phone | del(.phone)`)
 	expectText(t, out, string(ids[0])+"\n  + mobile: \"1\"\n  - phone: \"1\"\n",
 		"dry run: 1 changed, 0 unchanged, 1 skipped", "null-member: 1\n    "+string(ids[1]))
 	expectText(t, messages, "nothing was changed", "only the objects that you can read")
-	if calls.batches != 0 {
-		t.Errorf("a dry run has sent %d batches, want none", calls.batches)
-	}
+	expectText(t, messages, "it misses quotas")
+	w.expect(`{"phone":"1"}`, `{}`)
 }
 
 func TestLargeObjectsFitIntoBatches(t *testing.T) {
@@ -128,6 +126,7 @@ func TestLargeObjectsFitIntoBatches(t *testing.T) {
 
 	const manyNames = `[range(3000) | {key: tostring, value: 1}] | from_entries`
 	for _, expression := range []string{`.text = "x" * 200000`, manyNames} {
+		w.summary(w.Admin(), 0, "--jq", expression, "--dry-run").expect(t, 12, 0, nil)
 		w.summary(w.Admin(), 0, "--jq", expression).expect(t, 12, 0, nil)
 	}
 }
@@ -138,7 +137,9 @@ func TestWarnings(t *testing.T) {
 
 	w.counters(w.Admin(), 2)
 	w.Call(w.Admin(), "contract.set", `{"type":"note","mode":"warn","schema":%s}`, op.JSON(`{"required":["n"]}`))
-	if s := w.summary(w.Admin(), 0, "--jq", "{}"); len(s.Warnings) != 1 {
-		t.Errorf("a rewrite against a contract that warns has the warnings %q, want one", s.Warnings)
+	for _, mode := range modes {
+		if s := w.summary(w.Admin(), 0, "--jq", "{}", mode); len(s.Warnings) != 1 {
+			t.Errorf("%s against a contract that warns has the warnings %q, want one", mode, s.Warnings)
+		}
 	}
 }

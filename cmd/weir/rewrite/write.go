@@ -2,6 +2,7 @@ package rewrite
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -17,12 +18,15 @@ import (
 const (
 	// batchSize keeps a batch below the 5 ms from which the leader throttles it while other tenants write.
 	batchSize = 20
-	// batchBytes and batchNames keep a batch within the limits of a request. itemNames are those around each patch.
+	// batchBytes and batchNames keep a batch within the limits of a request, with the last patch of a dry run.
+	// itemNames are those around each patch.
 	batchBytes = 512 << 10
-	batchNames = canon.MaxKeys - 10
+	batchNames = canon.MaxKeys - 10 - itemNames
 	itemNames  = 8
 	// maxConflicts is the number of patches after which an object that others keep changing is skipped.
 	maxConflicts = 50
+	// unreachedVersion is a version that no object has.
+	unreachedVersion = 1<<53 - 1
 )
 
 // write sends changes until each has a result or is deferred. A batch is atomic, so after a refusal it sends the
@@ -117,17 +121,11 @@ func (r *rewrite) nextBatch(changes []*change, limit int) (batch, rest []*change
 
 // send makes one call. An interruption lets it finish, so that the numbers of the report are right.
 func (r *rewrite) send(ctx context.Context, batch []*change) error {
-	call := &op.Call{RequestID: r.history.id, IdempotencyKey: rand.Text()}
-	for _, c := range batch {
-		in := objects.PatchInput{ID: c.id, Patch: c.patch, Version: c.version, Reason: r.reason, AllData: r.list.AllData}
-		input, err := op.Marshal(in)
-		if err != nil {
-			return err
-		}
-		call.Items = append(call.Items, op.Item{Op: objects.Patch.Name, Input: input})
+	if r.dryRun {
+		return r.try(ctx, batch)
 	}
 
-	reply, err := r.writer.Run(context.WithoutCancel(ctx), call)
+	reply, err := r.call(context.WithoutCancel(ctx), batch)
 	if f, ok := fault.Of(err); ok && f.Member("earlier_attempt") != nil {
 		for _, c := range batch {
 			c.uncertain = true
@@ -141,6 +139,37 @@ func (r *rewrite) send(ctx context.Context, batch []*change) error {
 	r.report.addReply(len(batch), reply)
 
 	return nil
+}
+
+// try is send for a dry run. It ends the batch with a patch that always fails, so the store checks the changes and then
+// drops them. An error that names this patch shows that all others have passed.
+func (r *rewrite) try(ctx context.Context, batch []*change) error {
+	abort := &change{id: batch[0].id, version: unreachedVersion, patch: op.JSON("{}")}
+
+	_, err := r.call(ctx, append(slices.Clip(batch), abort))
+	if index, _ := fault.BatchIndex(err, len(batch)+1); index != len(batch) {
+		return cmp.Or(err, errors.New("the server has accepted a batch that had to fail; check the history of its objects"))
+	}
+
+	r.refusals.accepted(batch[0])
+	r.report.addPlanned(batch)
+
+	return nil
+}
+
+func (r *rewrite) call(ctx context.Context, batch []*change) (*op.Reply, error) {
+	call := &op.Call{RequestID: r.history.id, IdempotencyKey: rand.Text()}
+	for _, c := range batch {
+		in := objects.PatchInput{ID: c.id, Patch: c.patch, Version: c.version, Reason: r.reason, AllData: r.list.AllData}
+		input, err := op.Marshal(in)
+		if err != nil {
+			return nil, err
+		}
+
+		call.Items = append(call.Items, op.Item{Op: objects.Patch.Name, Input: input})
+	}
+
+	return r.writer.Run(ctx, call)
 }
 
 // refused handles the fault for one change.
