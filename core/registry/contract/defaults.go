@@ -154,7 +154,7 @@ func (f *filler) fillFrom(r *op.Rehearsal, schemas []Schema, data, settled canon
 		filled = withOnePath(settled, filled, field, 0)
 	}
 
-	return filled, nil
+	return withEqualDefaults(f.renamed, data, settled, filled)
 }
 
 func hasValueAt(v canon.Value, path rename.Path) bool { return len(rename.Field{path}.Present(v)) > 0 }
