@@ -5,6 +5,7 @@ package browser_test
 import (
 	"encoding/json"
 	"net/http"
+	"strings"
 	"sync/atomic"
 	"testing"
 
@@ -27,7 +28,7 @@ func TestSelectedRows(t *testing.T) {
 	for name, run := range map[string]func(*testing.T, *page, crew){
 		"close 20": testCloseTwenty, "fields": testBulkFields, "1000 as editor": testThousandRows, "share and delete": testShareAndDelete, "branch": testBulkInBranch,
 		"row of a branch": testRowOfBranch, "redaction": testBulkKeepsHiddenFields, "cascade": testBulkCascadeWarning, "viewer": testBulkAsViewer,
-		"all data": testBulkWithAllData,
+		"all data": testBulkWithAllData, "keys in all data": testKeysInAllData,
 	} {
 		t.Run(name, func(t *testing.T) { run(t, newPage(t, s), newCrew(t, s)) })
 	}
@@ -152,6 +153,30 @@ func testBulkWithAllData(t *testing.T, p *page, c crew) {
 
 	p.clickOn("tbody a", "Private")
 	p.waitText("main", "with the permission data.read")
+}
+
+func testKeysInAllData(t *testing.T, p *page, c crew) {
+	t.Helper()
+	c.root.must(t, "POST", "/v1/principals/"+c.bob.id+"/permissions", object{"permission": "data.read"})
+	c.bob.create(t, "/v1/objects", object{"type": "vendor", "data": object{"code": "V1", "name": "Own vendor"}})
+	for _, u := range []user{c.bob, c.ann} {
+		u.create(t, "/v1/objects", object{"type": "supply", "data": object{"vendor": "V1"}})
+	}
+
+	p.signInWithKey(c.bob, "/objects?type=supply")
+	p.waitText("tbody", "Own vendor")
+	p.selectIn(".filters select", "all")
+	p.waitTotal(2)
+	p.settle()
+	if got := p.text("tbody"); strings.Contains(got, "Own vendor") {
+		t.Errorf("the rows of all owners are %q, want no name from the caller's own keys", got)
+	}
+
+	p.visit("/objects?type=supply&owner=all&filter=data.vendor+%3D")
+	p.waitFor(".mistake code")
+	p.filterObjects("")
+	p.waitText("main", "Choose or enter a type")
+	p.waitGone(".mistake code")
 }
 
 func testShareAndDelete(t *testing.T, p *page, c crew) {

@@ -112,11 +112,13 @@ func TestLabelsAndModelKeys(t *testing.T) {
 	t.Parallel()
 	w := sharedWorld(t)
 	u := w.newUser(t, "Lea Bell", "admin")
-	u.must(t, "PUT", "/v1/contracts/patron", object{"schema": object{}, "label": []string{"data.given", "data.family"}})
+	u.must(t, "PUT", "/v1/contracts/patron", object{
+		"schema": object{}, "label": []string{"data.given", "data.name.family"}, "renamed": object{"data.old": "data.name"},
+	})
 	u.must(t, "PUT", "/v1/contracts/loan", object{
 		"schema": object{}, "references": []object{{"path": "data.patron", "type": "patron", "on_delete": "restrict"}},
 	})
-	data := object{"title": "Dr", "given": "Ines", "family": "Moor"}
+	data := object{"title": "Dr", "given": "Ines", "old": object{"family": "Moor"}}
 	patron := u.create(t, "/v1/objects", object{"type": "patron", "data": data})
 	u.create(t, "/v1/objects", object{"type": "loan", "data": object{"patron": patron}})
 	scope := u.create(t, "/v1/scopes", object{"name": "Desk", "model_key": "library/desk"})

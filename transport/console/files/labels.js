@@ -98,14 +98,19 @@ function textOf(value) {
 }
 
 /**
- * Returns the values of the label of an object, which the node has masked. A renamed field can be at either path.
+ * Returns the values of the label of an object, which the node has masked. A field, or its parent, can be renamed.
  * @param {Labeled} object
  */
 export function labelOf(object) {
   const renamed = labels.get(keyOf(object))?.renamed ?? [];
   return labelPaths(object).map((path) => {
     const paths = new Set([path]);
-    for (const known of paths) for (const entry of renamed) if (entry.includes(known)) entry.forEach((other) => paths.add(other));
+    for (const known of paths) {
+      for (const entry of renamed) {
+        const from = entry.find((end) => `${known}.`.startsWith(`${end}.`));
+        if (from) entry.forEach((end) => paths.add(end + known.slice(from.length)));
+      }
+    }
     return [...paths].map((one) => textOf(descend(object.data, namesOf(one)))).find(Boolean);
   }).filter(Boolean).join(" ");
 }

@@ -239,7 +239,13 @@ export class Browser {
    * @returns {Promise<Page<StoredObject>>}
    */
   async #load(cursor, signal) {
-    if (this.#lacksType) return { items: [], has_more: false, next_cursor: null };
+    if (this.#lacksType) {
+      this.#filterInput.setAttribute("aria-invalid", "false");
+      fill(this.#mistake);
+      fill(this.#notice);
+      return { items: [], has_more: false, next_cursor: null };
+    }
+
     try {
       const page = await this.rows.load(cursor, signal);
       const hidden = [...new Set(page.items.flatMap((o) => o.redacted ?? []))];

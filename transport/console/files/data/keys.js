@@ -53,12 +53,12 @@ export class Keys {
   }
 
   /**
-   * Returns the object that a row names in a column, if exactly one has that key.
+   * Returns the object that a row names in a column, if exactly one has that key. Each owner has its own keys, so a view of all data shows none.
    * @param {DataColumn} column
    * @param {StoredObject} row
    */
   target(column, row) {
-    return column.refers ? undefined : this.#targets.get(row)?.get(column.key);
+    return column.refers || this.view.all_data ? undefined : this.#targets.get(row)?.get(column.key);
   }
 
   /**
@@ -69,6 +69,8 @@ export class Keys {
    * @param {AbortSignal} signal
    */
   async discover(columns, rows, types, signal) {
+    if (this.view.all_data) return false;
+
     let hasFound = false;
     for (const { key: path, field, refers } of columns) {
       const type = typeNamedBy(field.name, types);
