@@ -22,7 +22,7 @@ func ofContractSet(v *op.View, in contract.SetInput, out contract.Contract) []fi
 	}
 
 	found := slices.Concat(ofContract(v, c, in.References != nil), ofInvalidObjects(v, c))
-	found = slices.Concat(ofRemovedEntries(out.RemovedRenames), found, ofConflicts(v, c))
+	found = slices.Concat(ofRemovedEntries(out.RemovedRenames), found, ofOldPaths(v, c), ofConflicts(v, c))
 
 	f := fieldsUnder(v, c)
 	if in.References == nil && in.Renamed != nil {

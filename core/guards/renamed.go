@@ -76,6 +76,29 @@ func ofRenamed(v *op.View, c *contract.Contract) (found []finding) {
 	return found
 }
 
+// ofOldPaths returns a finding for each new entry whose old path is unknown, and resembles a field of the previous
+// version. A misspelt one leaves the new field without the guards of that field.
+func ofOldPaths(v *op.View, c *contract.Contract) (found []finding) {
+	previous, ok := contract.FindVersion(v, c.ID, c.Version-1)
+	if !ok || c.Renamed == nil {
+		return nil
+	}
+
+	f := declaredFields(v, c.Type, []*contract.Contract{previous})
+	for _, from := range slices.Sorted(maps.Keys(c.Renamed)) {
+		old, _ := datapath.Portable.Parse(from)
+		if previous.Renamed[from] != "" || f.has(old[1:]) {
+			continue
+		}
+
+		if meant, ok := f.correct(old[1:].Names()); ok && !c.RenamedFields.Of(old[1:].Names()).Has(meant) {
+			found = append(found, f.undeclared(old[1:], "/renamed/"+canon.Pointer(from), "write "+spellNames(meant))...)
+		}
+	}
+
+	return found
+}
+
 // isMeant reports whether one of the paths of a field is known, apart from an old one.
 func (f *fields) isMeant(paths rename.Field, old rename.Path) bool {
 	return slices.ContainsFunc(paths, func(path rename.Path) bool {

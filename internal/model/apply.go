@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strconv"
+	"strings"
 
 	"github.com/weir-store/weir/core/identity/role"
 	"github.com/weir-store/weir/core/op"
@@ -165,7 +167,31 @@ func (a applier) writeContracts(d direction) func() error {
 	}
 }
 
-func (a applier) writeContract(c *Change) error { return a.setContract(c.stored, contractInput(c.to)) }
+// writeContract sets a contract, and keeps the findings about the guards of others whose field it lacks. The findings
+// of the model's own guards are read when all of them have changed.
+func (a applier) writeContract(c *Change) error {
+	err := a.setContract(c.stored, contractInput(c.to))
+	for _, x := range c.stored.findings {
+		if x.Code == "guard-path-undeclared" && !a.namesOwnGuard(c.Name, x.Detail) {
+			a.Findings = append(a.Findings, a.model.file.warning(c.identity, x))
+		}
+	}
+
+	return err
+}
+
+// namesOwnGuard reports whether a text names a rule of the application, or one of its unique constraints of a type.
+func (p *Plan) namesOwnGuard(typ, text string) bool {
+	return slices.ContainsFunc(p.store.records.sorted(ruleKind, uniqueKind), func(r *record) bool {
+		if r.kind == ruleKind {
+			return strings.Contains(text, r.id)
+		}
+
+		of, name := r.split()
+
+		return p.store.owns(r) && of == typ && strings.Contains(text, "constraint "+strconv.Quote(name))
+	})
+}
 
 // contractInput returns the fields of a stored contract in the form of its input.
 func contractInput(fields object) object {

@@ -132,8 +132,8 @@ func (a applier) awaitConstraint(id identity) error {
 		case c == nil:
 			return false, errors.New("another call has deleted the constraint")
 		case c["status"] == unique.Failed && c["cause"] == unique.Duplicate:
-			return false, fmt.Errorf("%w: objects have equal values%s; find them with weir object count --type %s "+
-				"--all-data --group-by %s", errBuild, examples(c), c["type"], asTexts(c["paths"])[0])
+			return false, fmt.Errorf("%w: objects have equal values%s; weir model diff counts them, "+
+				"with the permission data.read", errBuild, examples(c))
 		case c["status"] == unique.Failed:
 			return false, fmt.Errorf("%w with the cause %s", errBuild, c["cause"])
 		default:

@@ -98,6 +98,7 @@ func (m *Model) Diff(ctx context.Context, runner op.Runner, options Options) (*P
 	}
 
 	p.findRoom()
+	p.checkRenames()
 	p.Differs = slices.ContainsFunc(p.Changes, func(c *Change) bool { return c.Action != Claim })
 	if err := p.countMisfits(s); err != nil {
 		return nil, err

@@ -298,7 +298,11 @@ func (p *puller) addRule(r *record) error {
 	}
 
 	if len(others) > 0 {
-		p.omit(r, "a target of the rule "+strconv.Quote(asText(fields["name"])), "it is the "+others[0])
+		p.findings = append(p.findings, Problem{
+			Code:   "not-in-file",
+			Detail: fmt.Sprintf("the file lacks a target of the rule %q, because it is the %s", fields["name"], others[0]),
+			Fix:    "bind a copy of the rule " + r.id + " to that target, since an apply with --prune unbinds it",
+		})
 	}
 
 	rule := &record{identity: r.identity, id: r.id, fields: fields}

@@ -159,6 +159,17 @@ func (w *world) apply(text string, options model.Options) {
 	}
 }
 
+// applied is apply, and returns the plan with its findings.
+func (w *world) applied(text string, options model.Options) *model.Plan {
+	w.t.Helper()
+	plan := w.diff(text, options)
+	if err := plan.Apply(w.t.Context(), model.Run{Runner: w.admin}); err != nil {
+		w.t.Fatalf("apply: %v\n%s", err, text)
+	}
+
+	return plan
+}
+
 // expectChanges compares the headings of the changes in a diff.
 func (w *world) expectChanges(text string, options model.Options, want ...string) *model.Plan {
 	w.t.Helper()

@@ -73,6 +73,7 @@ func (w *writer) setContract(c *record, fields object) error {
 
 	output, err := w.run(call, input)
 	c.wrote(output)
+	c.findings = findingsOf(output)
 
 	return err
 }
