@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync/atomic"
 
 	"golang.org/x/sync/errgroup"
 
@@ -30,6 +31,8 @@ type rewrite struct {
 	progress       *terminal.Bar
 	// total is the expected number of objects; 0 if it is unknown.
 	total int64
+	// readsOnly is set in a dry run whose caller may not write.
+	readsOnly atomic.Bool
 }
 
 // transform computes the new data of objects. It is safe for concurrent use.

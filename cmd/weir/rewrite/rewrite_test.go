@@ -52,6 +52,16 @@ func TestMissingPermissionStopsTheRewrite(t *testing.T) {
 	}
 }
 
+func TestDryRunWithoutThePermissionToWrite(t *testing.T) {
+	w := newWorld(t)
+	w.counters(w.Ann, 50)
+	w.Call(w.Admin(), "principal.forbid", `{"id":"root","permission":"data.write"}`)
+
+	s := w.summary(w.Admin(), 0, "--jq", increment, "--all-data", "--dry-run")
+	s.expect(t, 50, 0, nil)
+	expectText(t, fmt.Sprint(s.Warnings), "no guard has checked them")
+}
+
 func TestConcurrentWritesAreKept(t *testing.T) {
 	w := newWorld(t)
 	ids := w.counters(w.Ann, 5)

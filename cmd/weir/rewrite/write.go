@@ -144,9 +144,21 @@ func (r *rewrite) send(ctx context.Context, batch []*change) error {
 // try is send for a dry run. It ends the batch with a patch that always fails, so the store checks the changes and then
 // drops them. An error that names this patch shows that all others have passed.
 func (r *rewrite) try(ctx context.Context, batch []*change) error {
+	if r.readsOnly.Load() {
+		r.report.addPlanned(batch)
+		return nil
+	}
+
 	abort := &change{id: batch[0].id, version: unreachedVersion, patch: op.JSON("{}")}
 
 	_, err := r.call(ctx, append(slices.Clip(batch), abort))
+	if f, ok := fault.Of(err); ok && (f.Code == fault.InsufficientScope || f.Member("missing_permissions") != nil) {
+		r.report.warn("you may not write these objects, so the changes were only computed, and no guard has checked them")
+		r.readsOnly.Store(true)
+
+		return r.try(ctx, batch)
+	}
+
 	if index, _ := fault.BatchIndex(err, len(batch)+1); index != len(batch) {
 		return cmp.Or(err, errors.New("the server has accepted a batch that had to fail; check the history of its objects"))
 	}
