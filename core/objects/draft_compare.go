@@ -7,8 +7,10 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects/threeway"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/rename"
 	"github.com/weir-store/weir/core/rules/redaction"
 	"github.com/weir-store/weir/core/state"
 )
@@ -55,10 +57,12 @@ func (h *Header) CompareDraft(v *op.View, original *Header) (c Comparison, propo
 			return c, false, err
 		}
 	}
+
 	base, draft, live := texts[0], texts[1], texts[2]
 	if !h.Deletes && bytes.Equal(base, draft) {
 		return c, false, nil
 	}
+
 	mask := v.Mask(h.ID)
 	c.Conflicts = []Conflict{}
 	if h.Deletes {
@@ -69,7 +73,8 @@ func (h *Header) CompareDraft(v *op.View, original *Header) (c Comparison, propo
 		}
 		return c, true, nil
 	}
-	m := mergeData(base, draft, live, threeway.Draft)
+
+	m := mergeData(h.renamedInMerge(v, original), base, draft, live, threeway.Draft)
 	c.DiffOutput, c.Hidden = compareData(v.Redact(mask, base), v.Redact(mask, draft), mask), m.isHiddenBy(mask)
 	if original.Lifecycle != Active {
 		c.Conflicts = append(c.Conflicts, Conflict{Base: op.Value(v.Redact(mask, base)), Draft: op.Value(v.Redact(mask, draft))})
@@ -130,10 +135,28 @@ type mergedData struct {
 	conflicts           []threeway.Conflict
 }
 
-func mergeData(base, draft, original []byte, winner threeway.Side) *mergedData {
-	m := &mergedData{base: parseContent(base), draft: parseContent(draft)}
-	m.result, m.conflicts = threeway.Merge(m.base, m.draft, parseContent(original), winner)
+func mergeData(renamed rename.Fields, base, draft, original []byte, winner threeway.Side) *mergedData {
+	parse := parseContent
+	if renamed != nil { // their paths can lead through lists
+		parse = func(data []byte) canon.Value {
+			value, _ := canon.Parse(data) // content is valid
+			return value
+		}
+	}
+
+	m := &mergedData{base: parse(base), draft: parse(draft)}
+	m.result, m.conflicts = threeway.MergeRenamed(renamed, m.base, m.draft, parse(original), winner)
+
 	return m
+}
+
+// renamedInMerge returns the renamed fields that the merge of a draft follows; nil if the original is unchanged.
+func (h *Header) renamedInMerge(v *op.View, original *Header) rename.Fields {
+	if original.Version == h.BaseVersion || !feature.RenamedFields.Enabled(v.Now) {
+		return nil
+	}
+
+	return state.Wired[Wiring](v).RenamedFields(v, original.Type)
 }
 
 // isHiddenBy reports whether a mask hides a member that the draft changes or would overwrite.

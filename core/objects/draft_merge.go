@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/objects/change"
 	"github.com/weir-store/weir/core/objects/threeway"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/rename"
 	"github.com/weir-store/weir/core/rules/redaction"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -93,20 +94,31 @@ const (
 
 // examine merges the data, and sets the texts of an update.
 func (m *Merge) examine(tx *op.Tx, mask *redaction.Mask, winner *threeway.Side) (findings, error) {
+	renamed := m.draft.renamedInMerge(tx.View(), m.original)
 	var texts []op.Text
 	for _, x := range [...]*Version{baseOf(tx, m.draft), current(tx, m.draft), current(tx, m.original)} {
 		patchWork.Charge(tx, x.Size)
+		if renamed != nil {
+			compareWork.Charge(tx, x.Size)
+			lookUpWork.Charge(tx, (chargedBlock+x.Size)*uint64(len(renamed))) // each field can walk and copy it
+		}
 		texts = append(texts, x.UnmaskedText(tx))
 	}
+
 	side := threeway.Draft
 	if winner != nil {
 		side = *winner
 	}
+
 	about := []string{"merge", string([]byte{byte(side)}), mask.Encode()}
+	for _, field := range renamed {
+		about = append(about, field.Key())
+	}
+
 	var result *mergeResult
 	merged := func(texts [][]byte) *mergeResult {
 		if result == nil {
-			result = newMergeResult(texts[0], texts[1], texts[2], side, mask)
+			result = newMergeResult(renamed, texts[0], texts[1], texts[2], side, mask)
 		}
 		return result
 	}
@@ -133,8 +145,11 @@ type mergeResult struct {
 	found findings
 }
 
-func newMergeResult(base, draft, original []byte, winner threeway.Side, mask *redaction.Mask) *mergeResult {
-	m, r := mergeData(base, draft, original, winner), &mergeResult{}
+func newMergeResult(
+	renamed rename.Fields, base, draft, original []byte, winner threeway.Side, mask *redaction.Mask,
+) *mergeResult {
+	m := mergeData(renamed, base, draft, original, winner)
+	r := &mergeResult{}
 	data, f := canon.Canonical(m.result.Append(nil))
 	if f != nil || checkLimits(data) != nil {
 		r.err = fault.New(fault.PayloadTooLarge, "the changes of both sides together would make the content too large; remove fields from the draft")
