@@ -15,7 +15,7 @@ var (
 	needsAllData = fault.Reason("all-data-needed",
 		"the change was made with all_data; roll it back with all_data, which is --all-data on the command line")
 	deletedSince = fault.Reason("all-data-deleted",
-		"the object was deleted later, and all_data does not restore it; ask its owner")
+		"the object was deleted or erased later, and all_data does not restore it; use partial to undo the rest")
 )
 
 // usedAllData reports whether an entry belongs to a call with all_data. e may be nil.
@@ -31,7 +31,7 @@ func (r *rollback) checkAllData(t target, e *chain.Entry) error {
 		return denial(t.opTarget(), onlyAllData)
 	}
 
-	if now, _ := t.outline(r.tx); now.Ended && r.in.Mode == Overwrite { // in the mode strict it is a conflict
+	if now, _ := t.outline(r.tx); now.Ended && r.in.Mode == Overwrite { // otherwise see checkConflict
 		return denial(t.opTarget(), deletedSince)
 	}
 

@@ -350,6 +350,10 @@ func (r *rollback) checkConflict(s *step) *fault.Fault {
 			return f
 		}
 
+		if !alike && r.in.AllData && s.before.Ended {
+			return s.conflict(deletedSince)
+		}
+
 		if !alike {
 			return s.conflict(fmt.Sprintf(changedSince, s.entity.Name))
 		}

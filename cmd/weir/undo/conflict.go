@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weir-store/weir/cmd/weir/verbs"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/temporal"
 	"github.com/weir-store/weir/core/urn"
@@ -17,7 +18,8 @@ func (r *request) checkSteps() error {
 		restored[undone.TargetID] = true
 	}
 	certain := slices.DeleteFunc(r.conflicts(), func(why temporal.Reason) bool {
-		return restored[why.TargetID] || !strings.Contains(why.Detail, "was changed later")
+		isLater := strings.Contains(why.Detail, "was changed later") || verbs.IsLaterDeletion(why.Detail)
+		return restored[why.TargetID] || !isLater
 	})
 	if r.oneStep || len(certain) == 0 {
 		return nil

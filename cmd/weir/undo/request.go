@@ -62,7 +62,7 @@ func (u *undo) find(ctx context.Context) (*request, error) {
 		}
 		r, err := u.load(ctx, catalog, e.RequestID)
 		if err == nil {
-			err = r.checkOwn(me.ID)
+			err = r.checkOwn(me.ID, u.repeatedFlags())
 		}
 		if err != nil || r.inEffect() {
 			return r, err
@@ -123,12 +123,14 @@ func isReversible(c *op.Catalog, e *audit.Entry) bool {
 func (r *request) inEffect() bool { return len(r.preview.WouldRollback)+len(r.preview.WouldDeny) > 0 }
 
 // checkOwn returns an error if the rollback would also undo a change of another principal. Callers choose the IDs of their requests, so
-// a principal that sees one in the audit trail can use it again.
-func (r *request) checkOwn(caller urn.ID) error {
+// a principal that sees one in the audit trail can use it again. The suggested commands get the flags.
+func (r *request) checkOwn(caller urn.ID, flags string) error {
 	for _, e := range r.changes {
 		if e.ActorID != caller && !references.IsCascaded(&e.Entry) && slices.Contains(r.preview.WouldRollback, e.ID) {
-			return fault.New(fault.RollbackFailed, "%s has also made changes with the ID of your last request; to undo those too, run weir undo %s; "+
-				"to undo only yours, use weir rollback create --entry-id", e.ActorID, r.id)
+			const format = "%s has also made changes with the ID of your last request; to undo those too, run " +
+				"weir undo %s%s; to undo only yours, use weir rollback create%[3]s --entry-id"
+
+			return fault.New(fault.RollbackFailed, format, e.ActorID, r.id, flags)
 		}
 	}
 	return nil

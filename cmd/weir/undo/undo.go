@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -138,9 +139,26 @@ func (u *undo) run() error {
 	text := Summary(out.Outcome)
 	if len(out.RolledBack) > 0 {
 		out.UndoRequestID = u.call.RequestID
-		text += "to repeat the changes: weir undo " + out.UndoRequestID + "\n"
+		text += "to repeat the changes: weir undo " + out.UndoRequestID + u.repeatedFlags() + "\n"
 	}
 	return u.target.Report(u.command, out, text)
+}
+
+// repeatedFlags returns the flags of this run that a suggested command needs too, each after a space. They select the
+// caller, its rights, and the changes that it sees.
+func (u *undo) repeatedFlags() string {
+	var flags strings.Builder
+	if u.input[op.AllData] == true {
+		flags.WriteString(" --all-data")
+	}
+
+	for _, name := range []string{"context", "act-as", "impersonation", "org", "branch"} {
+		if flag := u.command.Flag(name); flag != nil && flag.Changed {
+			fmt.Fprintf(&flags, " --%s %s", name, output.Clean(sample.Quote(flag.Value.String())))
+		}
+	}
+
+	return flags.String()
 }
 
 // connectTrail sets trail. With all_data, the caller need not be a member of the organization that it names.

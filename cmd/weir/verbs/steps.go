@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -104,7 +105,19 @@ func conflictAdvice(c *cobra.Command, call *op.Call, err error) string {
 	if isSet("partial") || canon.Peek(call.Input, "entry_id") != nil && !isSet("cascade") {
 		return ""
 	}
+
+	f, _ := fault.Of(err)
+	isOther := func(item fault.Item) bool { return !IsLaterDeletion(item.Detail) }
+	if IsLaterDeletion(f.Detail) || (len(f.Items) > 0 && !slices.ContainsFunc(f.Items, isOther)) {
+		return "Add --partial to leave out the deleted and erased objects, and undo the rest."
+	}
+
 	return "Add --partial to keep what is in conflict and undo the rest, or undo the later change first."
+}
+
+// IsLaterDeletion reports whether the reason of a conflict is a deletion, which a rollback with all_data cannot undo.
+func IsLaterDeletion(reason string) bool {
+	return strings.Contains(reason, "was deleted or erased later")
 }
 
 // combine returns the results of all steps as one output.
