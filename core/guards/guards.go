@@ -22,8 +22,8 @@ import (
 // finding is a short name for the result of each function here.
 type finding = op.GuardFinding
 
-// Examiners returns the op.Wiring.Examiners of the commands that create, change or bind a guard, share objects, or
-// delete them.
+// Examiners returns the op.Wiring.Examiners of the commands that create, change or bind a guard, or that share,
+// patch or delete objects.
 func Examiners() []op.Examiner {
 	return slices.Concat(shareExaminers(), []op.Examiner{
 		examine(contract.Set, ofContractSet),
@@ -36,6 +36,8 @@ func Examiners() []op.Examiner {
 		examine(reads.SetPolicy, ofReadPolicy),
 		examine(audit.Place, ofHold),
 		op.Examine(objects.Delete, ofDelete).If("", mayIgnoreReferrers),
+		op.Examine(objects.Patch, ofPatch).If("patch", mayKeepValue("patch")),
+		op.Examine(objects.Modify, ofModify).If("set", mayKeepValue("set")),
 	})
 }
 

@@ -25,7 +25,7 @@ func shareExaminers() []op.Examiner {
 		op.Examine(tenancy.Project, ofProject).If("", mayProjectPersonal),
 		op.Examine(objects.Create, ofCreate).If("scope_id", mayCreatePersonal),
 		op.Examine(objects.CreateMany, ofCreateMany).If("scope_id", mayCreatePersonal),
-		op.Examine(portable.Upsert, ofUpsert).If("scope_id", mayCreatePersonal),
+		op.Examine(portable.Upsert, ofUpsertedData).If("", mayExamineUpsert),
 		op.Examine(portable.Import, ofImport).If("scope_id", mayCreatePersonal),
 		op.Examine(flow.Promote, ofPromote).If("scope_id", mayPromotePersonal),
 		op.Examine(branch.Merge, ofMerge).If("", mayExamineMerge),

@@ -9,6 +9,9 @@ import (
 	"github.com/weir-store/weir/core/state"
 )
 
+// CodeRenamedKept is the code of the finding of a patch that removes a renamed field at only some of its paths.
+const CodeRenamedKept = "renamed-value-kept"
+
 // withAliases returns some paths, and the other paths that their fields have in a type. Expand and referrers follow a
 // renamed field, as references do.
 func withAliases(v state.View, typ string, paths ...search.Path) []search.Path {

@@ -57,5 +57,17 @@ func (o *Object) showAgain(v *op.View, to Recipient) {
 	o.withhold()
 }
 
+// Reread returns the content of the version in the output of a command, as the caller may see it now. It has no data if
+// the output had none, so it shows nothing that the reply does not.
+func (o *Object) Reread(v *op.View) Output {
+	id, n := o.storedVersion()
+	x, ok := FindVersion(v, id, n)
+	if !ok || o.Data == nil {
+		return Output{}
+	}
+
+	return x.Output(v, Recipient{})
+}
+
 // withhold removes the content, and the warning, which can name a part of it.
 func (o *Object) withhold() { o.Data, o.Redacted, o.Warning = nil, nil, "" }

@@ -200,3 +200,13 @@ func TestDryRunUsesUpNoRateLimitOfARule(t *testing.T) {
 	}
 	w.expect(one)
 }
+
+func TestRemovalOfAnOldPathHasNoWarning(t *testing.T) {
+	w := newWorld(t)
+	w.Call(w.Admin(), "contract.set", `{"type":"note","schema":{},"renamed":{"data.phone":"data.mobile"}}`)
+	w.create(w.Ann, `{"phone":"1","mobile":"1"}`)
+
+	if s := w.summary(w.Admin(), 0, "--all-data", "--jq", `del(.phone)`); s.Changed != 1 || s.Warnings != nil {
+		t.Errorf("the removal of the old path: got %+v, want a change without a warning", s)
+	}
+}

@@ -168,14 +168,27 @@ func (r *report) addReply(changes int, reply *op.Reply) {
 
 	var out struct {
 		Results []struct {
-			Warning string `json:"warning"`
+			Warning  string            `json:"warning"`
+			Findings []op.GuardFinding `json:"findings"`
 		} `json:"results"`
 	}
 	if bytes.Contains(reply.Output, []byte(`"warning":`)) && op.Unmarshal(reply.Output, &out) == nil {
 		for _, patched := range out.Results {
-			r.warn(patched.Warning)
+			r.warn(withoutKeptValues(patched.Warning, patched.Findings))
 		}
 	}
+}
+
+// withoutKeptValues returns the warning of a patch without the findings about the values of renamed fields, which the
+// node has appended. A migration removes an old path on purpose.
+func withoutKeptValues(warning string, found []op.GuardFinding) string {
+	for _, f := range slices.Backward(found) {
+		if f.Code == objects.CodeRenamedKept {
+			warning = strings.TrimSuffix(strings.TrimSuffix(warning, f.Warning()), "; ")
+		}
+	}
+
+	return warning
 }
 
 // addPlanned adds a batch that a dry run has tried. Its samples are the oldest objects, whichever page is done first.
