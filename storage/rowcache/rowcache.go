@@ -45,8 +45,7 @@ type shard struct {
 	// generation is odd while the content is being replaced. Snapshots of another generation
 	// do not use the cache.
 	generation uint64
-	rows       *simplelru.LRU[string, entry] // *cachedRow by key, *cachedScan by prefix
-	bytes      int
+	rows       *twoQueues
 	limit      int
 	results    *simplelru.LRU[any, *cachedResult] // by result key
 	// resultBytes is the size of results, at most half of limit.
@@ -63,8 +62,8 @@ func New(engine storage.Engine, bytes int, cacheable func(key []byte) bool) *Eng
 	for i := range e.shards {
 		s := &e.shards[i]
 		s.limit = bytes / shards
+		s.rows = newTwoQueues(s.limit)
 		// NewLRU fails only for sizes below 1.
-		s.rows, _ = simplelru.NewLRU(1<<30, func(k string, r entry) { r.end(); s.bytes -= r.weight(k) })
 		s.results, _ = simplelru.NewLRU(1<<30, func(_ any, r *cachedResult) { s.resultBytes -= r.weight })
 	}
 	e.shards[largeShard].limit = bytes / 2
@@ -111,7 +110,7 @@ func (e *Engine) invalidateAll() {
 		s := &e.shards[i]
 		s.mu.Lock()
 		s.generation++
-		s.rows.Purge()
+		s.rows.purge()
 		s.results.Purge()
 		s.mu.Unlock()
 	}
@@ -137,7 +136,7 @@ func (e *Engine) shard(name string) *shard {
 func (e *Engine) drop(name string) {
 	s := e.shard(name)
 	s.mu.Lock()
-	s.rows.Remove(name)
+	s.rows.remove(name)
 	s.mu.Unlock()
 }
 
@@ -147,7 +146,7 @@ func (e *Engine) Each(fn func(key, value []byte, decoded any)) {
 	for i := range e.shards {
 		s := &e.shards[i]
 		s.mu.Lock()
-		all := s.rows.Values()
+		all := s.rows.values()
 		s.mu.Unlock()
 		for _, row := range all {
 			visit(row, fn)
@@ -167,7 +166,7 @@ func (e *Engine) EachWith(k []byte, fn func(key, value []byte, decoded any)) {
 	for _, name := range names {
 		s := e.shard(name)
 		s.mu.Lock()
-		row, _ := s.rows.Peek(name)
+		row := s.rows.peek(name)
 		s.mu.Unlock()
 		visit(row, fn)
 	}

@@ -90,7 +90,7 @@ func find[T entry](s *snapshot, name string) (found T, ok bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.generation == s.generation {
-		if kept, known := d.rows.Get(name); known {
+		if kept, known := d.rows.get(name); known {
 			found, ok = kept.(T)
 			ok = ok && found.since() <= s.revision
 		}
@@ -108,11 +108,8 @@ func (s *snapshot) add(name string, r entry) {
 	if d.generation != s.generation || d.generation%2 == 1 || s.engine.revision.Load() != s.revision {
 		return
 	}
-	d.rows.Remove(name) // another reader may have added it meanwhile
-	d.rows.Add(name, r)
-	for d.bytes += r.weight(name); d.bytes > d.limit && d.rows.Len() > 0; {
-		d.rows.RemoveOldest()
-	}
+
+	d.rows.add(name, r)
 }
 
 // Get implements storage.Reader.

@@ -1,0 +1,111 @@
+package rowcache
+
+import (
+	"hash/maphash"
+
+	"github.com/hashicorp/golang-lru/v2/simplelru"
+)
+
+// The limits of a shard.
+const (
+	// maxRecentBytes is the size of the recent entries, 8 MiB in all shards. A smaller cache has no others.
+	maxRecentBytes = 128 << 10
+	// ghosts is the number of evicted names that it remembers.
+	ghosts = 1024
+)
+
+// twoQueues has the rows of a shard by key, and its scans by prefix. It evicts by the policy 2Q: an entry begins in a
+// small queue, and enters the main one only if it is read again after its eviction from there.
+//
+// A pass over many objects reads each one a few times, and then never again. With one queue, it would displace the rows
+// of all other callers by some that only slow down the garbage collector.
+type twoQueues struct {
+	recent, main *queue
+	limit        int
+	// evicted has hashes of the names that have left recent. A collision can only put an entry into the other queue.
+	evicted [ghosts]uint32
+	seed    maphash.Seed
+}
+
+// queue has entries in the order of their last use.
+type queue struct {
+	*simplelru.LRU[string, entry]
+	bytes int
+}
+
+func newTwoQueues(limit int) *twoQueues {
+	return &twoQueues{recent: newQueue(), main: newQueue(), limit: limit, seed: maphash.MakeSeed()}
+}
+
+func newQueue() *queue {
+	q := &queue{}
+	q.LRU, _ = simplelru.NewLRU(1<<30, func(name string, e entry) { // it fails only for sizes below 1
+		e.end()
+		q.bytes -= e.weight(name)
+	})
+
+	return q
+}
+
+func (c *twoQueues) get(name string) (entry, bool) {
+	if e, ok := c.recent.Get(name); ok {
+		return e, true
+	}
+
+	return c.main.Get(name)
+}
+
+// peek returns an entry, or nil, without counting that as a use.
+func (c *twoQueues) peek(name string) entry {
+	e, ok := c.recent.Peek(name)
+	if !ok {
+		e, _ = c.main.Peek(name)
+	}
+
+	return e
+}
+
+// add adds an entry, or replaces the one that another reader has added meanwhile.
+func (c *twoQueues) add(name string, e entry) {
+	c.remove(name)
+
+	to := c.recent
+	if ghost, hash := c.ghostOf(name); *ghost == hash {
+		to = c.main
+	}
+
+	to.Add(name, e)
+	to.bytes += e.weight(name)
+
+	for c.recent.bytes > min(c.limit, maxRecentBytes) {
+		oldest, _, _ := c.recent.RemoveOldest()
+		if c.limit > maxRecentBytes {
+			ghost, hash := c.ghostOf(oldest)
+			*ghost = hash
+		}
+	}
+
+	for c.recent.bytes+c.main.bytes > c.limit {
+		c.main.RemoveOldest()
+	}
+}
+
+// ghostOf returns the place of a name in evicted, and its hash, which is not 0.
+func (c *twoQueues) ghostOf(name string) (ghost *uint32, hash uint32) {
+	h := maphash.String(c.seed, name)
+
+	return &c.evicted[h%ghosts], uint32(h>>32) | 1
+}
+
+func (c *twoQueues) remove(name string) {
+	if !c.recent.Remove(name) {
+		c.main.Remove(name)
+	}
+}
+
+func (c *twoQueues) purge() {
+	c.recent.Purge()
+	c.main.Purge()
+}
+
+func (c *twoQueues) values() []entry { return append(c.recent.Values(), c.main.Values()...) }
