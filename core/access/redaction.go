@@ -29,12 +29,17 @@ func (Authorizer) Mask(v state.View, r op.Request) (mask *redaction.Mask) {
 	q.Masks = nil
 	literal := readsLiterally(v)
 	answer := func(v state.View) *redaction.Mask { return maskOf(v, r, literal) }
-	if state.IsBounded(v) { // without a budget, each call counts towards a limit
+
+	switch {
+	case state.IsBounded(v): // without a budget, each call counts towards a limit
 		mask = state.OncePerCommand(v, commandMaskKey{q, literal}, answer)
-	} else {
+	case r.AllData: // as in Decide
+		mask = answer(v)
+	default:
 		q.Time = 0
 		mask = state.Memoize(v, q, answer)
 	}
+
 	if state.InCommand(v) {
 		state.Charge(v, mask.UseWork())
 	}
