@@ -63,6 +63,39 @@ func SequenceOf(v state.View, id urn.ID) (sequence uint64, found bool) {
 	return n, ok && idOf(r) == id
 }
 
+// Finder finds many entries by their IDs. Each search starts before the previous result, so a list with the newest entry
+// first costs about one read for each, however long the trail is. The zero value is ready for use.
+type Finder struct{ previous uint64 }
+
+// Find returns the entry with an ID. The view must be of the newest state.
+func (f *Finder) Find(v state.View, id urn.ID) (*chain.Entry, bool) {
+	// The entry is between low and high. The steps double until they have passed it, and then the range is halved.
+	low := base(v).Size
+	high := head(v).Sequence + 1
+	at := max(f.previous, 1) - 1
+	for step := uint64(1); high-low > 1; step *= 2 {
+		if at <= low || at >= high {
+			at = low + (high-low)/2
+			step = 0
+		}
+
+		r := load(v, at)
+		switch found := idOf(r); {
+		case found == id:
+			f.previous = at
+			return parseNamed(r), true
+		case found < id:
+			low = at
+			at += step
+		default:
+			high = at
+			at -= min(step, at)
+		}
+	}
+
+	return nil, false
+}
+
 func idOf(r *row) urn.ID { return urn.ID(chain.Text(r.Entry, "id")) }
 
 // Children returns the sequences of the entries with a given parent, in ascending order:

@@ -35,6 +35,29 @@ func TestSequenceOf(t *testing.T) {
 	}
 }
 
+func TestFinder(t *testing.T) {
+	l := newLog(t)
+	l.fill(200, 100)
+	v := l.view()
+	size := l.head.Sequence
+
+	var f Finder
+	for _, stride := range []uint64{1, 7, size / 2, size - 3, size - 1} {
+		for i := range size {
+			want, _ := EntryAt(v, 1+i*stride%size)
+			if got, ok := f.Find(v, want.ID); !ok || got.Sequence != want.Sequence {
+				t.Fatalf("Find(%s) with the stride %d = %+v, %v; want entry %d", want.ID, stride, got, ok, want.Sequence)
+			}
+
+			for _, id := range []urn.ID{"", want.ID + "0", "aud_ffffffffffff7fffbfffffffffffffff"} {
+				if e, ok := f.Find(v, id); ok {
+					t.Fatalf("Find(%q) = entry %d, want none", id, e.Sequence)
+				}
+			}
+		}
+	}
+}
+
 // caused appends n records of one command whose caller named a parent trace.
 func (l *testLog) caused(who, parent urn.ID, n int) *fault.Fault {
 	l.t.Helper()

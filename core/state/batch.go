@@ -35,6 +35,9 @@ type Batch struct {
 	openRevision func(revision uint64) (storage.Snapshot, error)
 	pasts        map[uint64]storage.Snapshot
 	history      history
+	// pastRows caches the rows that commands of this entry have read from earlier revisions. A rollback reads each
+	// several times, and the cache of the engine has only the newest rows.
+	pastRows map[pastKey]slot
 	// peeked caches the rows of the overlay for Table.Peek, by the address of their encoding.
 	peeked map[*byte]*storage.Memo
 	// work is the sum of the charges of all commands.

@@ -23,6 +23,7 @@ func (b *Batch) Close() {
 		b.pasts[revision].Close()
 	}
 	b.pasts = nil
+	b.pastRows = nil
 }
 
 // Past returns the state as of an earlier revision, which must be at least 1 and lower than the one
@@ -120,8 +121,35 @@ func (p *past) get(k []byte) ([]byte, *storage.Memo, bool) {
 	if p.base == nil {
 		return nil, nil, false
 	}
-	value, _, live := newSnapshot(p.base, nil).get(k)
-	return value, nil, live
+
+	s := p.loadBase(k)
+
+	return s.value, nil, s.live
+}
+
+// pastKey is a key at a revision.
+type pastKey struct {
+	key      string
+	revision uint64
+}
+
+// loadBase reads a row below the overlay.
+func (p *past) loadBase(k []byte) slot {
+	b := p.newest.batch
+	at := pastKey{string(k), p.revision}
+	s, known := b.pastRows[at]
+	if known {
+		return s
+	}
+
+	if b.pastRows == nil {
+		b.pastRows = map[pastKey]slot{}
+	}
+
+	s.value, _, s.live = newSnapshot(p.base, nil).get(k)
+	b.pastRows[at] = s
+
+	return s
 }
 
 func (p *past) scan(start, end []byte, reverse bool) storage.Iterator {

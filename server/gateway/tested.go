@@ -205,8 +205,9 @@ func (t *contentTest) wasDenied(v *op.View) bool {
 // records returns the reads of the test, without the objects that were seen already. The caller can read the records,
 // so they name only objects that it reads, and types that it has named.
 func (t *contentTest) records(v *op.View, seen map[op.Target]bool) (records []op.Record) {
+	var entries audit.Finder
 	for _, target := range t.objects {
-		target.ID = objectOf(v, target.ID)
+		target.ID = objectOf(v, &entries, target.ID)
 		if seen[target] {
 			continue
 		}
@@ -229,13 +230,12 @@ func (t *contentTest) records(v *op.View, seen map[op.Target]bool) (records []op
 }
 
 // objectOf returns the target of an audit entry that the caller sees, or else the ID itself.
-func objectOf(v *op.View, id urn.ID) urn.ID {
+func objectOf(v *op.View, entries *audit.Finder, id urn.ID) urn.ID {
 	if !urn.IsValid(id, urn.PrefixAudit) {
 		return id
 	}
 
-	sequence, found := audit.SequenceOf(v, id)
-	if e, ok := audit.EntryAt(v, sequence); ok && found && audit.Visible(v)(e) {
+	if e, ok := entries.Find(v, id); ok && audit.Visible(v)(e) {
 		return e.TargetID
 	}
 

@@ -50,3 +50,29 @@ func TestUndoStepDoesNotGrowWithTheMigration(t *testing.T) {
 		t.Errorf("a step of the undo of 3,000 patches reads %d rows, want about the %d for 1,000", large, small)
 	}
 }
+
+// weir undo makes a dry run, and then the rollback. A search of the whole trail for each entry exceeds the limit.
+func TestUndoReadsFewRowsForEachObject(t *testing.T) {
+	t.Parallel()
+	engine := &testkit.Reads{Engine: memdb.New()}
+	s := testkit.Bare(t, engine)
+	permitAllData(t, s)
+	createCards(t, s, 80)
+	cards := listAllCards(t, s, "")
+	migrateCards(t, s, "migration", 2, cards)
+
+	before := engine.N.Load()
+	for _, dryRun := range []bool{true, false} {
+		in := temporal.CreateInput{RequestID: "migration", AllData: true, DryRun: dryRun}
+		for more := true; more; {
+			out := testkit.Do(t, s.Admin(), temporal.Create.Call, in)
+			more = out.HasMore
+			in.Cursor = out.NextCursor
+		}
+	}
+
+	const most = 62
+	if rows := (engine.N.Load() - before) / int64(len(cards)); rows > most {
+		t.Errorf("the undo of %d patches reads %d rows for each, want at most %d", len(cards), rows, most)
+	}
+}
