@@ -3,7 +3,9 @@ package access
 import (
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/objects/search"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/rules/redaction"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 )
@@ -39,4 +41,31 @@ func allDataPermissions(r *op.Request) []op.Permission {
 	}
 
 	return nil
+}
+
+// AllDataGate implements objects.Selector.
+func (Authorizer) AllDataGate(deleted search.Admission) search.Gate { return allDataGate{deleted} }
+
+// allDataGate implements search.Gate. deleted is the admission of deleted objects.
+type allDataGate struct{ deleted search.Admission }
+
+func (g allDataGate) Plain(_ int, class search.Value) bool {
+	return g.admission(class) != search.Single
+}
+
+func (g allDataGate) Admit(_ int, row *search.Row) (search.Admission, *redaction.Mask) {
+	return g.admission(row.Class()), nil
+}
+
+func (allDataGate) Work() int { return 0 }
+
+func (g allDataGate) admission(class search.Value) search.Admission {
+	switch flags, _, _ := parseClass(class); {
+	case flags&classRuled != 0:
+		return search.Single
+	case flags&classDeleted != 0:
+		return g.deleted
+	}
+
+	return search.Cached
 }

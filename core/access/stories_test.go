@@ -22,6 +22,7 @@ import (
 )
 
 func TestAllData(t *testing.T)        { playStories(t, "all_data") }
+func TestAllDataSorted(t *testing.T)  { playStories(t, "all_data_sorted") }
 func TestBranches(t *testing.T)       { playStories(t, "branches") }
 func TestEnvironments(t *testing.T)   { playStories(t, "environments") }
 func TestFiles(t *testing.T)          { playStories(t, "files") }

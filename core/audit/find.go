@@ -63,8 +63,8 @@ func SequenceOf(v state.View, id urn.ID) (sequence uint64, found bool) {
 	return n, ok && idOf(r) == id
 }
 
-// Finder finds many entries by their IDs. Each search starts before the previous result, so a list with the newest entry
-// first costs about one read for each, however long the trail is. The zero value is ready for use.
+// Finder finds many entries by their IDs. Each search starts before the previous result, so a list with the newest
+// entry first costs about one read for each, however long the trail is. The zero value is ready for use.
 type Finder struct{ previous uint64 }
 
 // Find returns the entry with an ID. The view must be of the newest state.

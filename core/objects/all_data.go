@@ -55,11 +55,15 @@ func DeniedWarning(denied uint64) string {
 		"ask the author of the rule or a cluster administrator", denied)
 }
 
-// allSelection is the Selection of a query with all_data. It has no sources, so the data of all tenants never enter
-// the cache of queries.
+// allSelection is the Selection of a query with all_data. It has sources only for a query that runs again for each
+// page, so a single pass over the data of all tenants leaves the cache of queries alone.
 type allSelection struct {
 	q     *query
 	types []string
+	// sources, gate and others are set by findObjects.
+	sources []Source
+	gate    search.Gate
+	others  []search.ID
 	// denied are the objects that a rule denies the caller to read, in the order in which the query has met them.
 	denied []urn.ID
 	// recorded has the organizations for which a read is recorded, by type.
@@ -82,23 +86,35 @@ func (q *query) deniedCount() uint64 {
 	return 0
 }
 
-func (*allSelection) Sources() []Source { return nil }
+func (s *allSelection) Sources() []Source { return s.sources }
 
 func (*allSelection) IsOffered(int) bool { return false }
 
-func (*allSelection) Cacheable() bool { return false }
+func (s *allSelection) Cacheable() bool { return len(s.sources) > 0 }
 
-func (*allSelection) Gate([]*search.Table) search.Gate { return nil }
+// Gate also leaves the sources without a table to Others, whose scans are faster than a read of each object.
+func (s *allSelection) Gate(tables []*search.Table) search.Gate {
+	for i, table := range tables {
+		if table == nil {
+			for id := range s.sources[i].IDs(s.q.v.Now, "", false) {
+				s.others = append(s.others, id)
+				s.pace(len(s.others))
+			}
+		}
+	}
 
-// Others returns all objects of the type, in the order of their IDs. Until the loop ends, the query reads their rows by
-// scans, which are faster than point reads and leave the cache of rows alone. So it must keep no content.
+	return s.gate
+}
+
+// Others returns the objects without a table, in the order of their IDs. Until the loop ends, the query reads their
+// rows by scans, which are faster than point reads and leave the cache of rows alone. So it must keep no content.
 func (s *allSelection) Others(offered bool) iter.Seq[urn.ID] {
 	return func(yield func(urn.ID) bool) {
 		if offered {
 			return
 		}
 
-		ids := s.sortedIDs()
+		slices.SortFunc(s.others, func(a, b search.ID) int { return bytes.Compare(a[:], b[:]) })
 		v := s.q.v
 		rows := state.NewWalk(v.Now)
 		rows.Follow(key.Object, NewestIn)
@@ -115,7 +131,7 @@ func (s *allSelection) Others(offered bool) iter.Seq[urn.ID] {
 		s.q.v = &scanning
 		defer func() { s.q.v = v }()
 
-		for i, id := range ids {
+		for i, id := range s.others {
 			if i%rowsPerYield == 0 {
 				op.TurnOf(v).Yield()
 			}
@@ -125,35 +141,6 @@ func (s *allSelection) Others(offered bool) iter.Seq[urn.ID] {
 			}
 		}
 	}
-}
-
-// sortedIDs returns the objects of the type from the indexes of owners, without reading their rows.
-func (s *allSelection) sortedIDs() (ids []search.ID) {
-	v := s.q.v
-	org := v.OrgID()
-	if org == op.Personal {
-		org = ""
-	}
-
-	collect := func(rows *state.Rows[Header]) *Header {
-		ids = append(ids, rows.Tail())
-		return nil
-	}
-
-	steps := 0
-	s.q.collected = append(s.q.collected, func() int { return cap(ids) * len(search.ID{}) })
-	for _, typ := range s.types {
-		for range ofType(v.Now, typ, org, nil, collect) {
-			steps++
-			if steps%rowsPerYield == 0 {
-				s.q.yielder(0)()
-			}
-		}
-	}
-
-	slices.SortFunc(ids, func(a, b search.ID) int { return bytes.Compare(a[:], b[:]) })
-
-	return ids
 }
 
 // rowsPerYield is the number of rows after which a walk lets other calls compute.
@@ -175,14 +162,24 @@ func (s *allSelection) Reads(h *Header) bool {
 		}
 	}
 
-	if place := [2]string{h.Type, string(h.OrgID)}; d.Allowed && !s.recorded[place] {
-		s.recorded[place] = true
-		read := h.ReadRecord()
-		read.TargetID = ""
-		v.AuditContentRead(read)
+	if d.Allowed {
+		s.recordRead(h)
 	}
 
 	return d.Allowed
+}
+
+// recordRead records that the query has looked at objects with the type and the organization of one.
+func (s *allSelection) recordRead(h *Header) {
+	place := [2]string{h.Type, string(h.OrgID)}
+	if s.recorded[place] {
+		return
+	}
+
+	s.recorded[place] = true
+	read := h.ReadRecord()
+	read.TargetID = ""
+	s.q.v.AuditContentRead(read)
 }
 
 // countAll is countPlain for all_data.
@@ -204,6 +201,7 @@ func countAll(v *op.View, in ListInput) (Counted, error) {
 	out := Counted{Complete: true}
 	s := q.selectAll()
 	q.selection = s
+	s.findObjects(search.Skip)
 	for id := range s.Others(false) {
 		serial, _ := id.Bytes()
 		if h, ok := q.header(serial); ok && in.matches(h) {

@@ -26,8 +26,9 @@ const (
 // listAll returns a page of a list with all_data.
 func (q *query) listAll(b *pageBuilder) (page op.Page[Object], err error) {
 	if q.Ranked || !slices.Contains(keyOrders, q.in.Order) {
+		q.sortsAllData = true
 		page, err = q.list(b)
-		if q.in.Cursor == "" { // each page evaluates all objects
+		if q.in.Cursor == "" { // each page meets all of them
 			page.Denied = q.deniedCount()
 		}
 	} else {

@@ -178,6 +178,7 @@ func (e *evaluation) addSources(run *search.Run, positions []int) {
 	for _, at := range positions {
 		switch {
 		case e.tables[at] != nil:
+		case e.sortsAllData: // its objects are among the others
 		case run.Count && e.parent == "" && e.selection.Cacheable() && !run.Needs().ReadsContent():
 			e.addHeaders(run, at)
 		default:

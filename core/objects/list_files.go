@@ -60,7 +60,12 @@ func NewestFiles(v state.View, parent urn.ID) iter.Seq[*Header] {
 // selectObjects returns the selection of the query.
 func (q *query) selectObjects(deleted search.Admission) Selection {
 	if q.v.Caller.AllData {
-		return q.selectAll()
+		s := q.selectAll()
+		if _, named := q.namedObjects(); !named {
+			s.findObjects(deleted)
+		}
+
+		return s
 	}
 	selector, g := state.Wired[Wiring](q.v).Selector, q.in.VisibleTo(q.v)
 	if q.parent != "" {

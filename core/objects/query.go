@@ -49,6 +49,8 @@ type query struct {
 	parent urn.ID
 	// withoutCache keeps the query from loading its objects into the cache.
 	withoutCache bool
+	// sortsAllData is set for a list with all_data in an order other than creation. Other such queries use no cache.
+	sortsAllData bool
 	// selection has the objects that the caller reads.
 	selection Selection
 	// offersOmitted reports that offered objects were left out, because they exceed their budget. With allOffers, they have none.

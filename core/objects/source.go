@@ -102,6 +102,9 @@ type Selector interface {
 	ClassOf(v state.View, h *Header) search.Value
 	// SelectFiles returns the files of an object that the principal reads. deleted is the admission of deleted ones for its owner.
 	SelectFiles(v state.View, g op.ObjectQuery, parent urn.ID, deleted search.Admission, affected Affected) Selection
+	// AllDataGate returns the gate for sources in which the caller reads all objects that have no rules of their own.
+	// deleted is the admission of deleted objects.
+	AllDataGate(deleted search.Admission) search.Gate
 }
 
 // Affected reports whether a query looks at content that a mask hides.

@@ -143,7 +143,15 @@ func TestAllDataDoesNotReachImports(t *testing.T) {
 	org := s.Call(s.User(una), "org.create", `{"name":"Acme"}`)["org"].(map[string]any)["id"].(string)
 	partner := script.NewImporter(urn.ID(org), una)
 	partner.Lease(time.Hour)
-	id := partner.Receive("", "card", 1, `{"n":1}`)
+	var id urn.ID
+	for range 10 { // enough for a table of the cache
+		id = partner.Receive("", "card", 1, `{"n":1}`)
+	}
+
+	sorted := objects.ListInput{Type: "card", AllData: true, Order: "data.n"}
+	if got := listAllPages(t, s, sorted); len(got) > 0 {
+		t.Errorf("a sorted list with all_data has %v, want no import", got)
+	}
 
 	s.Refused(fault.NotFound, s.Admin(), "object.get", `{"id":%q,"all_data":true}`, id)
 	s.Refused(fault.NotFound, s.Admin(), "object.patch", `{"id":%q,"patch":{},"all_data":true}`, id)
@@ -166,9 +174,14 @@ func createCards(t *testing.T, s *testkit.Solo, users int) {
 }
 
 // listAllCards returns the IDs in all pages of a list with all_data.
-func listAllCards(t *testing.T, s *testkit.Solo, filter string) (ids []urn.ID) {
+func listAllCards(t *testing.T, s *testkit.Solo, filter string) []urn.ID {
 	t.Helper()
-	in := objects.ListInput{Type: "card", AllData: true, Where: objects.Where{Filter: filter}}
+
+	return listAllPages(t, s, objects.ListInput{Type: "card", AllData: true, Where: objects.Where{Filter: filter}})
+}
+
+func listAllPages(t *testing.T, s *testkit.Solo, in objects.ListInput) (ids []urn.ID) {
+	t.Helper()
 	for {
 		page := testkit.Do(t, s.Admin(), objects.List.Call, in)
 		for i := range page.Items {
@@ -212,6 +225,49 @@ func TestAllDataListsGrowLinearly(t *testing.T) {
 	}
 }
 
+func TestSortedAllDataListsGrowLinearly(t *testing.T) {
+	t.Parallel()
+	const owners = 4
+	rowsFor := func(each int) int64 {
+		engine := &testkit.Reads{Engine: memdb.New()}
+		s := testkit.Bare(t, engine)
+		permitAllData(t, s)
+		const card = `{"type":"card","data":{"n":1}}`
+		for i := range owners {
+			user := s.User(urn.ID(fmt.Sprint("user", i)))
+			s.Call(user, "object.create_many", `{"items":[%s]}`, strings.Repeat(card+",", each-1)+card)
+		}
+
+		before := engine.N.Load()
+		in := objects.ListInput{Type: "card", AllData: true, Order: "data.n", Paging: op.Paging{Limit: 40}}
+		if got := len(listAllPages(t, s, in)); got != owners*each {
+			t.Errorf("the sorted pages have %d cards, want %d", got, owners*each)
+		}
+
+		return engine.N.Load() - before
+	}
+
+	few := rowsFor(40)
+	if many := rowsFor(400); many > 12*few {
+		t.Errorf("the sorted pages of ten times the objects read %d rows, want at most 12 times %d", many, few)
+	}
+}
+
+func TestSortedAllDataListsNeedNoRoomInTheCache(t *testing.T) {
+	t.Parallel()
+	for _, room := range []int64{1, 10 << 10} {
+		s := testkit.New(t)
+		s.Search.Limit = room
+		permitAllData(t, s)
+		createCards(t, s, 4)
+
+		got := listAllPages(t, s, objects.ListInput{Type: "card", AllData: true, Order: "data.n"})
+		if want := listAllCards(t, s, ""); !slices.Equal(got, want) {
+			t.Errorf("with a cache of %d bytes, the sorted pages have %v, want %v", room, got, want)
+		}
+	}
+}
+
 func TestAllDataIsUndoneInSteps(t *testing.T) {
 	t.Parallel()
 	s := testkit.New(t)
@@ -248,4 +304,17 @@ func TestAllDataReadsThePast(t *testing.T) {
 		pat_then object.count {"type":"card","all_data":true,"filter":"data.n = 1"} -> count=1
 		root principal.forbid {"id":"$pat","permission":"data.read"} then=@
 		pat_then object.get {"id":"$card","all_data":true} -> permission-denied`)
+}
+
+func TestSortedAllDataListsReadThePast(t *testing.T) {
+	t.Parallel()
+	s := fixture.Open(t, testkit.NewSealed(t))
+	s.Play(strings.Repeat(`zoe object.create {"type":"card","data":{"n":1}}`+"\n", 10) +
+		`zoe object.create {"type":"card","data":{"n":2}} changed=id
+		zoe object.create {"type":"card","data":{"n":3}} deleted=id then=@
+		zoe object.patch {"id":"$changed","patch":{"n":0}}
+		zoe object.delete {"id":"$deleted"}
+		zoe object.create {"type":"card","data":{"n":4}}
+		root principal.permit {"id":"$pat","permission":"data.read"}
+		pat_then object.list {"type":"card","all_data":true,"order":"-data.n","limit":3} -> items.*.data.n=3,2,1`)
 }
