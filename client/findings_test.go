@@ -2,7 +2,7 @@ package client_test
 
 import (
 	"context"
-	"log"
+	"log/slog"
 	"net/http"
 	"slices"
 	"strings"
@@ -15,8 +15,8 @@ import (
 
 func TestDeleteReportsFindings(t *testing.T) {
 	var logged strings.Builder
-	defer log.SetOutput(log.Writer())
-	log.SetOutput(&logged)
+	defer slog.SetDefault(slog.Default())
+	slog.SetDefault(slog.New(slog.NewTextHandler(&logged, nil)))
 
 	warned := answer(204, http.Header{wire.HeaderFindings: {`[{"code":"referrers-ignored","detail":"d"}]`}}, "")
 	plain := open(t, &servers{script: []step{warned, answer(204, nil, ""), warned}}, three)
