@@ -8,8 +8,11 @@ import (
 
 // The limits of a shard.
 const (
-	// maxRecentBytes is the size of the recent entries, 8 MiB in all shards. A smaller cache has no others.
-	maxRecentBytes = 128 << 10
+	// minRecentBytes is the least room of the recent entries, 8 MiB in all shards. A smaller cache has no others.
+	minRecentBytes = 128 << 10
+	// growth is the room that an evicted entry adds when it returns, in multiples of its size. Each eviction takes away
+	// half of its size.
+	growth = 16
 	// ghosts is the number of evicted names that it remembers.
 	ghosts = 1024
 )
@@ -18,10 +21,12 @@ const (
 // small queue, and enters the main one only if it is read again after its eviction from there.
 //
 // A pass over many objects reads each one a few times, and then never again. With one queue, it would displace the rows
-// of all other callers by some that only slow down the garbage collector.
+// of all other callers by some that only slow down the garbage collector. If evicted entries do return, the small
+// queue grows into the free part of the cache, so that a large set of rows in use does not have to be read twice.
 type twoQueues struct {
 	recent, main *queue
-	limit        int
+	// limit is the size of both queues, and room the current limit of recent.
+	limit, room int
 	// evicted has hashes of the names that have left recent. A collision can only put an entry into the other queue.
 	evicted [ghosts]uint32
 	seed    maphash.Seed
@@ -34,7 +39,7 @@ type queue struct {
 }
 
 func newTwoQueues(limit int) *twoQueues {
-	return &twoQueues{recent: newQueue(), main: newQueue(), limit: limit, seed: maphash.MakeSeed()}
+	return &twoQueues{recent: newQueue(), main: newQueue(), limit: limit, room: minRecentBytes, seed: maphash.MakeSeed()}
 }
 
 func newQueue() *queue {
@@ -72,22 +77,31 @@ func (c *twoQueues) add(name string, e entry) {
 	to := c.recent
 	if ghost, hash := c.ghostOf(name); *ghost == hash {
 		to = c.main
+		c.room = min(c.room+growth*e.weight(name), c.limit)
 	}
 
 	to.Add(name, e)
 	to.bytes += e.weight(name)
 
-	for c.recent.bytes > min(c.limit, maxRecentBytes) {
-		oldest, _, _ := c.recent.RemoveOldest()
-		if c.limit > maxRecentBytes {
+	for c.recent.bytes > c.recentLimit() {
+		oldest, evicted, _ := c.recent.RemoveOldest()
+		if c.limit > minRecentBytes {
 			ghost, hash := c.ghostOf(oldest)
 			*ghost = hash
+			c.room = max(c.room-evicted.weight(oldest)/2, minRecentBytes)
 		}
 	}
 
 	for c.recent.bytes+c.main.bytes > c.limit {
 		c.main.RemoveOldest()
 	}
+}
+
+// recentLimit returns the size that recent can have now. Only its least room displaces entries of main.
+func (c *twoQueues) recentLimit() int {
+	free := max(c.limit-c.main.bytes, minRecentBytes)
+
+	return min(c.room, free, c.limit)
 }
 
 // ghostOf returns the place of a name in evicted, and its hash, which is not 0.

@@ -3,6 +3,7 @@ package rowcache_test
 import (
 	"encoding/binary"
 	"errors"
+	"math/rand/v2"
 	"testing"
 
 	"github.com/weir-store/weir/storage"
@@ -71,7 +72,7 @@ func TestPassLeavesTheRowsOfOthersInTheCache(t *testing.T) {
 	}
 
 	c.read(used, used+passed)
-	if misses, _ := c.read(0, used); misses > used*2/3 {
+	if misses, _ := c.read(0, used); misses > used*5/6 {
 		t.Errorf("after a pass over other rows, %d of %d rows in use are read again, want at most the recent ones",
 			misses, used)
 	}
@@ -86,6 +87,23 @@ func TestPassFillsLittleOfTheCache(t *testing.T) {
 
 	if misses, _ := c.read(passed-2*fitInto8MiB, passed-fitInto8MiB-5000); misses < 30_000 {
 		t.Errorf("only %d of 35,000 rows before the last 8 MiB of a pass have left the cache, want nearly all", misses)
+	}
+}
+
+func TestRowsInUseAreReadAboutOnce(t *testing.T) {
+	c := newNumbered(t)
+	const used = 120_000 // of 24 MiB
+
+	var all uint64
+	random := rand.New(rand.NewPCG(1, 2))
+	for range 5 * used {
+		n := random.Uint32N(used)
+		misses, _ := c.read(n, n+1)
+		all += misses
+	}
+
+	if all > used*11/10 {
+		t.Errorf("random reads of %d rows that fit into the cache have %d misses, want about one each", used, all)
 	}
 }
 
