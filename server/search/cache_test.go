@@ -137,6 +137,26 @@ func TestOtherTenantsCostNoLoad(t *testing.T) {
 	}
 }
 
+// Each tenant can make its table newer than the state of a list with all_data, and so could fail each attempt.
+func TestAllDataListsReadNewerTablesFromTheirState(t *testing.T) {
+	t.Parallel()
+	s := newStore(t, 2)
+	s.must(root, "principal.permit", input{"id": bob, "permission": "data.read"})
+	s.fill(ann, 10, "word")
+
+	s.script.View(func(v *op.View) {
+		s.fill(ann, 1, "later")
+		v.Caller = op.Caller{ID: bob, AllData: true}
+		v.Context = t.Context()
+		v.Services = s.Config.Services
+
+		out, err := objects.List.Answer(v, objects.ListInput{Type: "ticket", AllData: true, Order: "data.n"})
+		if page, _ := out.(op.Page[objects.Object]); err != nil || len(page.Items) != 10 {
+			t.Errorf("the list has %d items and the error %v, want the 10 of its state", len(page.Items), err)
+		}
+	})
+}
+
 func TestLongQueuesAndReplacedStatesDropShards(t *testing.T) {
 	t.Parallel()
 	s := newStore(t, 1)

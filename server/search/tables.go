@@ -28,14 +28,18 @@ func (c *Cache) Tables(v *op.View, sources []objects.Source, needs *search.Needs
 		return nil, nil, err
 	}
 	rows := 0
-	for _, t := range tables {
-		if t != nil && t.Oldest() > v.Now.Revision() {
+	for i, t := range tables {
+		switch {
+		case t == nil:
+		case t.Oldest() <= v.Now.Revision():
+			rows += t.Len()
+		case v.Caller.AllData: // the writes of any tenant could cause op.ErrNewerState in each attempt
+			tables[i] = nil
+		default:
 			return nil, nil, op.ErrNewerState
 		}
-		if t != nil {
-			rows += t.Len()
-		}
 	}
+
 	if rows < largeScan {
 		return tables, func() {}, nil
 	}
