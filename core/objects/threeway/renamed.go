@@ -76,8 +76,12 @@ func (all versions) target(f rename.Field) rename.Field {
 	base := f.Present(all.base)
 	draft := f.Present(all.draft)
 	original := f.Present(all.original)
+	if len(original) == 0 && len(draft) == 0 { // a null must not bring back a path that both sides lack
+		return firstWithPaths(firstNull(all.original, f), firstNull(all.draft, f), base, f[:1])
+	}
+
 	if len(original) == 0 {
-		return firstWithPaths(draft, base, f[:1])
+		return draft
 	}
 
 	if len(base) == 0 || len(draft) == 0 {
@@ -93,6 +97,17 @@ func (all versions) target(f rename.Field) rename.Field {
 	})
 
 	return firstWithPaths(merged, original)
+}
+
+// firstNull returns the first path of a field at which a version has null, if there is one.
+func firstNull(v canon.Value, f rename.Field) rename.Field {
+	for i, path := range f {
+		if found := at(v, path); found != nil && found.Kind == canon.Null {
+			return f[i : i+1]
+		}
+	}
+
+	return nil
 }
 
 func firstWithPaths(fields ...rename.Field) rename.Field {
