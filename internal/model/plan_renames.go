@@ -2,6 +2,7 @@ package model
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -16,11 +17,12 @@ import (
 // checkRenames adds a finding for each contract that seems to rename a field without a correct entry.
 func (p *Plan) checkRenames() {
 	for _, c := range p.changesOf(contractKind, Create, Update) {
-		before := declaredPaths(c.from["schema"])
-		after := declaredPaths(c.to["schema"])
-
+		before, depthBefore := declaredPaths(c.from["schema"])
+		after, depthAfter := declaredPaths(c.to["schema"])
 		p.checkOldPaths(c, before, after)
-		p.checkLostPaths(c, before, after)
+
+		isCut := func(path string) bool { return len(namesIn(path)) > min(depthBefore, depthAfter) }
+		p.checkLostPaths(c, slices.DeleteFunc(before, isCut), slices.DeleteFunc(after, isCut))
 	}
 }
 
@@ -37,7 +39,7 @@ func (p *Plan) checkOldPaths(c *Change, before, after []string) {
 		}
 
 		others := slices.DeleteFunc(slices.Clone(declared), func(path string) bool { return known.joins(path, old) })
-		meant, isSimilar := similar.Closest(old, others)
+		meant, isSimilar := similarPath(old, others)
 		if !isSimilar && len(before) == 0 {
 			continue
 		}
@@ -53,6 +55,27 @@ func (p *Plan) checkOldPaths(c *Change, before, after []string) {
 				"so %s may get no guards", c.identity, old, known[old]),
 			fix))
 	}
+}
+
+// similarPath returns a path that differs from another by a typing error in one name. Whole paths would share so many
+// letters that data.name resembles data.date.
+func similarPath(path string, candidates []string) (string, bool) {
+	names := namesIn(path)
+	for i, name := range names {
+		siblings := map[string]string{}
+		for _, candidate := range candidates {
+			other := namesIn(candidate)
+			if len(other) == len(names) && hasPrefix(other, names[:i]) && slices.Equal(other[i+1:], names[i+1:]) {
+				siblings[other[i]] = candidate
+			}
+		}
+
+		if meant, ok := similar.Closest(name, slices.Sorted(maps.Keys(siblings))); ok {
+			return siblings[meant], true
+		}
+	}
+
+	return "", false
 }
 
 // checkLostPaths warns if a schema loses fields and gains others, which no entry joins.
@@ -95,8 +118,9 @@ const (
 	maxSchemaSteps = 20000
 )
 
-// declaredPaths returns the sorted paths of the properties that a schema accepts.
-func declaredPaths(root any) (paths []string) {
+// declaredPaths returns the sorted paths of the properties that a schema accepts. Of the paths with more names than
+// depth, some can be missing.
+func declaredPaths(root any) (paths []string, depth int) {
 	type place struct {
 		schema object
 		names  []string
@@ -104,8 +128,14 @@ func declaredPaths(root any) (paths []string) {
 
 	// The walk is by depth, so a limit leaves out only the deepest fields.
 	queue := []place{{schema: asObject(root)}}
-	for i := 0; i < len(queue) && len(queue) < maxSchemaSteps; i++ {
+	depth = maxPathNames
+	for i := 0; i < len(queue); i++ {
 		at := queue[i]
+		if len(queue) >= maxSchemaSteps {
+			depth = min(depth, len(at.names))
+			continue
+		}
+
 		for _, schema := range subschemas(asObject(root), at.schema) {
 			queue = append(queue, place{schema, at.names})
 		}
@@ -124,7 +154,7 @@ func declaredPaths(root any) (paths []string) {
 
 	slices.Sort(paths)
 
-	return slices.Compact(paths)
+	return slices.Compact(paths), depth
 }
 
 // subschemas returns the parts of a schema that describe the same path as the schema itself.

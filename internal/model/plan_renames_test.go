@@ -68,3 +68,38 @@ types:
 		t.Errorf("the apply has the findings %v, want none of the guards that it has removed", plan.Findings)
 	}
 }
+
+func TestNewFieldOfARecursiveSchemaIsNoRename(t *testing.T) {
+	t.Parallel()
+
+	const text = `app: a
+types:
+  filter:
+    schema:
+      properties: {title: {type: string}, where: {$ref: "#/$defs/f"}}
+      $defs:
+        f:
+          type: object
+          properties:
+            {all: {$ref: "#/$defs/f"}, any: {$ref: "#/$defs/f"}, but: {$ref: "#/$defs/f"}, not: {$ref: "#/$defs/f"}}
+`
+
+	w := newWorld(t)
+	w.apply(text, plain)
+
+	if got := w.diff(edited(t, text, "{all:", "{name: {}, all:"), plain).Findings; len(got) > 0 {
+		t.Errorf("the diff has the findings %.300v, want none", got)
+	}
+}
+
+func TestEarlierRenameIsNoFindingInANewCluster(t *testing.T) {
+	t.Parallel()
+
+	const text = `app: a
+types: {note: {renamed: {data.name: data.title}, schema: {properties: {title: {}, date: {}}}}}
+`
+
+	if got := newWorld(t).diff(text, plain).Findings; len(got) > 0 {
+		t.Errorf("the diff has the findings %v, want none", got)
+	}
+}
