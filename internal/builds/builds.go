@@ -42,8 +42,7 @@ func Await(ctx context.Context, slow func(), done func() (bool, error)) error {
 	}
 }
 
-// AwaitReferences waits until no reference of a type's contract is being built, and returns the references. If a build
-// has failed, it returns an error too.
+// AwaitReferences waits until no reference of a type's contract is being built, and returns the references.
 func AwaitReferences(
 	ctx context.Context, runner op.Runner, typ string, slow func(),
 ) ([]contract.ObjectReference, error) {
@@ -56,14 +55,19 @@ func AwaitReferences(
 		return nil, fmt.Errorf("the builds of the references have an unknown status; see weir contract get: %w", err)
 	}
 
-	for _, r := range c.References {
+	return c.References, nil
+}
+
+// Failures returns an error for each reference whose build has failed.
+func Failures(references []contract.ObjectReference) (err error) {
+	for _, r := range references {
 		if r.Build != nil && r.Build.Status == contract.BuildFailed {
 			const format = "the build of the reference %s has failed with the cause %s; %s"
 			err = errors.Join(err, fmt.Errorf(format, r.Path, r.Build.Cause, fixOf(r.Build.Cause)))
 		}
 	}
 
-	return c.References, err
+	return err
 }
 
 func fixOf(cause string) string {

@@ -168,6 +168,13 @@ func (a applier) awaitReferences(d direction) error {
 			return a.failed(id, err)
 		}
 
+		// The failed build of a reference that the model lacks must not prevent its removal.
+		isFurther := func(r contract.ObjectReference) bool { return !wanted.hasReference(r.Path) }
+		references = slices.DeleteFunc(references, isFurther)
+		if err := builds.Failures(references); err != nil {
+			return a.failed(id, err)
+		}
+
 		for _, r := range references {
 			if x, ok := builds.Dangling(r); ok && a.buildsReference(id, r.Path) {
 				a.Findings = append(a.Findings, a.model.file.warning(id, x))
@@ -177,6 +184,8 @@ func (a applier) awaitReferences(d direction) error {
 
 	return nil
 }
+
+func (r *record) hasReference(path string) bool { return asObject(r.fields["references"])[path] != nil }
 
 // buildsReference reports whether the apply has added or changed a reference, or has repeated its build.
 func (p *Plan) buildsReference(id identity, path string) bool {
@@ -212,7 +221,7 @@ func failedBuildsIn(references any) (paths []string) {
 
 // noteFailedBuilds explains the update of a contract that repeats builds.
 func (c *Change) noteFailedBuilds() {
-	if paths := c.stored.failedBuilds; paths != nil && c.Note == "" {
+	if paths := c.stored.failedBuilds; len(paths) > 0 && c.Note == "" {
 		c.Note = "the build of the reference " + strings.Join(paths, " and ") + " has failed, and is repeated"
 	}
 }

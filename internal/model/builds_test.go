@@ -56,3 +56,34 @@ types:
 
 	w.expectChanges(changed, plain)
 }
+
+func TestReferenceWithAFailedBuildIsPruned(t *testing.T) {
+	t.Parallel()
+	const text = `app: blog
+types:
+  comment:
+    schema: {}
+    references: [{path: data.parent, type: comment, on_delete: restrict}]
+`
+
+	s := testkit.New(t)
+	w := &world{t: t, admin: s.Admin()}
+	w.do("object.create", `{"type":"comment","data":{}}`)
+	w.do("contract.set", `{"type":"comment","schema":{},"model_key":"blog/comment","references":[
+		{"path":"data.parent","type":"comment","on_delete":"restrict","existing":true},
+		{"path":"data.quote","type":"comment","on_delete":"restrict","existing":true}]}`)
+
+	c := testkit.Do(t, w.admin, contract.Get.Call, contract.GetInput{Type: "comment"})
+	for path, damaged := range map[string]bool{"data.parent": false, "data.quote": true} {
+		last := references.BuildInput{ContractID: c.ID, Path: path, Version: c.Version, Unreadable: damaged}
+		testkit.Do(t, s.Gateway.System(), references.BuildStep.Call, last)
+	}
+
+	w.expectChanges(text, prune, "remove contract comment widens")
+	if t.Failed() {
+		return // the apply would wait for another build
+	}
+
+	w.apply(text, prune)
+	w.expectChanges(text, prune)
+}

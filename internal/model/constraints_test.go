@@ -109,6 +109,17 @@ func TestConstraintsOfOthersStay(t *testing.T) {
 	testkit.Contains(t, fmt.Sprint(err), "belongs to the application a")
 }
 
+func TestConstraintWithATemporaryNameStays(t *testing.T) {
+	t.Parallel()
+
+	w := newWorld(t)
+	w.apply(constraints("creator", "a=a"), plain)
+	w.do("unique.create", `{"type":"note","name":"a.next","paths":["data.idea"],"per":"creator"}`)
+
+	testkit.Contains(t, fmt.Sprint(w.tryApply(constraints("cluster", "a=a"), prune)), "note/a.next", "does not own")
+	w.expectChanges(constraints("creator", "a=a"), prune, "drift unique note/a.next")
+}
+
 func TestConstraintOfATypeWithoutAContractIsPruned(t *testing.T) {
 	t.Parallel()
 

@@ -97,6 +97,7 @@ func (m *Model) Diff(ctx context.Context, runner op.Runner, options Options) (*P
 		}
 	}
 
+	p.checkSuccessors()
 	p.findRoom()
 	p.checkRenames()
 	p.Differs = slices.ContainsFunc(p.Changes, func(c *Change) bool { return c.Action != Claim })
@@ -188,10 +189,11 @@ func (p *Plan) compare(wanted, r *record) {
 	to := wanted.fields
 	if id.kind == contractKind {
 		to = withBuiltReferences(to, from)
+		r.failedBuilds = slices.DeleteFunc(r.failedBuilds, func(path string) bool { return !wanted.hasReference(path) })
 	}
 
 	kept := withParts(id.kind, to, from)
-	if !equal(from, kept) || r.failedBuilds != nil {
+	if !equal(from, kept) || len(r.failedBuilds) > 0 {
 		p.add(Update, id, r, from, kept).noteFailedBuilds()
 	} else if r.needsKey() {
 		p.add(Claim, id, r, from, from)

@@ -43,6 +43,17 @@ func (p *Plan) replacedBy(next identity) *record {
 	return nil
 }
 
+// checkSuccessors refuses to change a constraint whose temporary name is taken, since the apply would delete the other.
+func (p *Plan) checkSuccessors() {
+	for _, c := range p.changesOf(uniqueKind, Update) {
+		if r := p.store.records[nextOf(c.identity)]; r != nil && !p.store.owns(r) {
+			p.Errors = append(p.Errors, p.model.file.locate(c.identity, "").problem("no-room",
+				fmt.Sprintf("the change needs the name of the %s, which the application does not own", r.identity),
+				"create that constraint under another name, and delete it with weir unique delete"))
+		}
+	}
+}
+
 // findRoom makes sure that each type can have its new constraints beside the old ones.
 func (p *Plan) findRoom() {
 	stored := map[string]int{}

@@ -34,6 +34,9 @@ func reportBuilds(c *cobra.Command, target *remote.Target, typ string) error {
 	references, err := builds.AwaitReferences(c.Context(), runner, typ, func() {
 		c.PrintErrln("applying the references to the existing objects; this continues if you interrupt the command")
 	})
+	if err != nil {
+		return err
+	}
 
 	for _, r := range references {
 		if x, ok := builds.Dangling(r); ok {
@@ -41,5 +44,5 @@ func reportBuilds(c *cobra.Command, target *remote.Target, typ string) error {
 		}
 	}
 
-	return err
+	return builds.Failures(references)
 }
