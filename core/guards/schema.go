@@ -99,7 +99,13 @@ func (x *schemaSearch) ignored(code string, keyword subschema, reason, fix strin
 
 func (x *schemaSearch) visit(s subschema, value *describedValue) {
 	x.refuses = x.refuses || s.isBool(false)
-	if !s.is(canon.Object) || x.seen[s.value] {
+	if !s.is(canon.Object) {
+		return
+	}
+
+	if x.seen[s.value] {
+		// The first visit may have been for the data themselves, of which the type object refuses none.
+		x.refuses = x.refuses || (!value.isData && s.has("type"))
 		return
 	}
 

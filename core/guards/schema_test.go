@@ -118,6 +118,7 @@ func TestCorrectSchemasHaveNoFindings(t *testing.T) {
 		"annotations":   withField(`{"writeOnly":false,"contentEncoding":"base64","contentMediaType":"image/png"}`),
 		"forbidden":     withField(`{"not":{"pattern":"^[0-9]{5}"}}`),
 		"own container": `{"$ref":"#/models/a","models":{"a":{"required":["n"]}}}`,
+		"recursive":     `{"$ref":"#/$defs/n","$defs":{"n":{"type":"object","properties":{"up":{"$ref":"#/$defs/n"}}}}}`,
 	}
 
 	root := testkit.New(t).Admin()
