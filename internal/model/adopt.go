@@ -81,7 +81,7 @@ func (w *writer) claim(r *record) error {
 	case !r.needsKey():
 		return nil
 	case r.kind == contractKind:
-		return w.setContract(r, contractInput(r.fields))
+		return w.setContract(r, contractInput(r.fields, &record{}))
 	case r.kind == uniqueKind:
 		return w.create(r.identity, r.fields)
 	default:

@@ -153,7 +153,7 @@ func (a applier) addRenames(c *Change) error {
 		fields = merged(c.from, object{"renamed": c.to["renamed"]})
 	}
 
-	return a.setContract(c.stored, contractInput(fields))
+	return a.setContract(c.stored, contractInput(fields, a.model.records[c.identity]))
 }
 
 // writeContracts returns a phase that sets the contracts whose change has a direction, and waits for their references.
@@ -170,7 +170,7 @@ func (a applier) writeContracts(d direction) func() error {
 // writeContract sets a contract, and keeps the findings about the guards of others whose field it lacks. The findings
 // of the model's own guards are read when all of them have changed.
 func (a applier) writeContract(c *Change) error {
-	err := a.setContract(c.stored, contractInput(c.to))
+	err := a.setContract(c.stored, contractInput(c.to, a.model.records[c.identity]))
 	for _, x := range c.stored.findings {
 		if x.Code == "guard-path-undeclared" && !a.namesOwnGuard(c.Name, x.Detail) {
 			a.Findings = append(a.Findings, a.model.file.warning(c.identity, x))
@@ -193,9 +193,17 @@ func (p *Plan) namesOwnGuard(typ, text string) bool {
 	})
 }
 
-// contractInput returns the fields of a stored contract in the form of its input.
-func contractInput(fields object) object {
-	return merged(fields, object{"references": referenceList(asObject(fields["references"]))})
+// contractInput returns the fields of a stored contract in the form of its input. The references that the model lacks
+// omit existing, which keeps its value, and does not repeat a failed build.
+func contractInput(fields object, wanted *record) object {
+	references := merged(asObject(fields["references"]))
+	for path, reference := range references {
+		if !wanted.hasReference(path) {
+			references[path] = except(asObject(reference), "existing")
+		}
+	}
+
+	return merged(fields, object{"references": referenceList(references)})
 }
 
 func (a applier) writeRole(c *Change) error {

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/weir-store/weir/core/objects/references"
+	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/registry/contract"
 	"github.com/weir-store/weir/internal/model"
 	"github.com/weir-store/weir/tests/testkit"
@@ -83,6 +84,17 @@ types:
 	if t.Failed() {
 		return // the apply would wait for another build
 	}
+
+	labelled := text + "    label: [data.parent]\n"
+	w.admin = watched{w.admin, func(*op.Call) error {
+		if got := fmt.Sprint(call(t, s.Admin(), "contract.get", `{"type":"comment"}`)); strings.Contains(got, "building") {
+			return fmt.Errorf("a build is repeated: %s", got)
+		}
+
+		return nil
+	}}
+	w.apply(labelled, plain)
+	w.expectChanges(labelled, plain, "remove contract comment widens")
 
 	w.apply(text, prune)
 	w.expectChanges(text, prune)
