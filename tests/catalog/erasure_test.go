@@ -73,6 +73,10 @@ func (setup erasureSetup) initial(script string) erasureSetup {
 		return erasureSetup{level: 5, plain: true, ownersFirst: setup.ownersFirst}
 	}
 
+	if strings.HasPrefix(script, "at the newest level") {
+		setup.level = system.Level
+	}
+
 	if o, ok := catalog.Lookup(script); ok {
 		setup.level = max(setup.level, o.Since)
 	}

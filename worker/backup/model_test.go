@@ -40,11 +40,11 @@ root rule.list {"model_key":"crm/"} -> items.*.id=$rule
 root contract.get {"type":"contact"} -> model_key=crm/contact
 root scope.create {"name":"Other","model_key":"crm/staff"} -> already-exists
 
-root contract.get {"type":"call"} -> references.0.build.status=ready references.0.build.examined=1
+root contract.get {"type":"call"} -> references.0.build.status=ready references.0.build.has_dangling=false
 otto object.delete {"id":"$a"} -> precondition-failed
 root contract.get {"type":"visit"} -> references.0.build.status=building
 link
-root contract.get {"type":"visit"} -> references.0.build.status=ready references.0.build.examined=1
+root contract.get {"type":"visit"} -> references.0.build.status=ready references.0.build.has_dangling=false
 zoe object.delete {"id":"$b"} -> precondition-failed`
 
 func TestRestoreKeepsTheModelAndAllData(t *testing.T) {
