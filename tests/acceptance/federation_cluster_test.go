@@ -269,6 +269,8 @@ type account struct {
 	id, token string
 	// within is the organization of its calls; it may be empty.
 	within string
+	// request is the request ID that all attempts of a call share; it may be empty.
+	request string
 }
 
 func (s *side) root() account { return account{side: s, id: "root", token: s.Root} }
@@ -302,6 +304,11 @@ func (c account) send(ctx context.Context, node int, method, path string, body a
 	if idempotencyKey != "" {
 		r.Header.Set("Idempotency-Key", idempotencyKey)
 	}
+
+	if c.request != "" {
+		r.Header.Set("X-Request-Id", c.request)
+	}
+
 	response, err := web.Do(r)
 	if err != nil {
 		return answer{}, err
@@ -316,7 +323,7 @@ func (c account) try(ctx context.Context, method, path string, body any) (answer
 	defer cancel()
 	unstable, key := c.side.unstable.Load(), ""
 	if unstable && method != "GET" {
-		key = random()
+		key, c.request = random(), random()
 	}
 	for {
 		a, err := c.send(ctx, int(c.side.turn.Add(1)%3), method, path, body, key)
