@@ -120,7 +120,7 @@ func ofKeptValues(v *op.View, text op.JSON, pointer string, out *objects.Object,
 		spelled := datapath.Spell(datapath.Of(path...))
 		found = append(found, finding{
 			Code: objects.CodeRenamedKept, Pointer: pointer,
-			Detail: fmt.Sprintf("a renamed field was removed at one path, and still has its value at %s", spelled),
+			Detail: "a renamed field was removed at one path, and still has its value at " + spelled,
 			Fix:    fmt.Sprintf("to clear the field, also set %s to null", spelled),
 		})
 	}

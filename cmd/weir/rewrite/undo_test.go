@@ -11,7 +11,7 @@ func TestPrintedCommandRepeatsTheChanges(t *testing.T) {
 	s := w.summary(w.Admin(), 0, "--all-data", "--jq", increment)
 
 	_, command, _ := strings.Cut(w.undo(w.Admin(), s.RequestID, "--all-data", "--org", w.Org), "changes: weir undo ")
-	expectText(t, command, " --all-data --org "+string(w.Org))
+	expectText(t, command, " --all-data --org "+w.Org)
 	w.expect(zero, zero)
 
 	w.undo(w.Admin(), strings.Fields(command)...)
