@@ -321,10 +321,14 @@ func (c account) send(ctx context.Context, node int, method, path string, body a
 func (c account) try(ctx context.Context, method, path string, body any) (answer, error) {
 	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
-	unstable, key := c.side.unstable.Load(), ""
+
+	var key string
+	unstable := c.side.unstable.Load()
 	if unstable && method != "GET" {
-		key, c.request = random(), random()
+		key = random()
+		c.request = random()
 	}
+
 	for {
 		a, err := c.send(ctx, int(c.side.turn.Add(1)%3), method, path, body, key)
 		var problem struct{ Code string }
