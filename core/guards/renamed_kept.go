@@ -2,6 +2,7 @@ package guards
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -89,6 +90,77 @@ func ofUpsertedData(v *op.View, in portable.UpsertInput, out portable.Upserted) 
 	}
 
 	return append(found, ofKeptValues(v, in.Data, "/data", &out.Object, false)...)
+}
+
+func mayExamineImport(call op.Applied) bool {
+	return (call.ID("scope_id") != "" && mayCreatePersonal(call)) || mayMergeNull(call)
+}
+
+// mayMergeNull reports whether an import with a key has a null in an item whose type has renamed fields.
+func mayMergeNull(call op.Applied) (possible bool) {
+	if _, ok := call.Input.Get("key"); !ok {
+		return false
+	}
+
+	items, _ := call.Input.Get("items")
+	call.Peek(func(v state.View) {
+		possible = slices.ContainsFunc(items.Elems, func(item canon.Value) bool {
+			typ, _ := item.Get("type")
+			data, _ := item.Get("data")
+
+			return hasNull(data) && contract.RenamedFields(v, typ.Text) != nil
+		})
+	})
+
+	return possible
+}
+
+func ofImportedData(v *op.View, in portable.ImportInput, out portable.ImportOutput) (found []finding) {
+	if in.ScopeID != "" {
+		found = ofImport(v, in, out)
+	}
+
+	for _, path := range missedByImport(v, in, out) {
+		found = append(found, finding{
+			Code: objects.CodeRenamedKept, Pointer: "/items",
+			Detail: "an item removes a renamed field at one path, so its object keeps any value at " + path,
+			Fix:    fmt.Sprintf("to clear the field, also set %s to null", path),
+		})
+	}
+
+	return found
+}
+
+// missedByImport returns the distinct missedPaths of the items that were merged into existing objects. It reads no
+// stored data, since the reply of an import shows none.
+func missedByImport(v *op.View, in portable.ImportInput, out portable.ImportOutput) []string {
+	if in.Key == "" {
+		return nil
+	}
+
+	results := slices.Clone(out.Items)
+	for _, r := range slices.Backward(in.Refused) { // they have a result, but no item
+		results = slices.Delete(results, int(r.Index), int(r.Index)+1)
+	}
+
+	missed := map[string]bool{}
+	for i, item := range in.Items {
+		renamed := contract.RenamedFields(v, item.Type)
+		isMerged := item.ID == "" && (results[i].Status == portable.Updated || results[i].Status == portable.Unchanged)
+		if renamed == nil || !isMerged {
+			continue
+		}
+
+		patch, _ := canon.Parse(canon.OrEmptyObject(item.Data))
+		for _, f := range renamed {
+			op.TurnOf(v).Yield()
+			for _, path := range missedPaths(f, patch) {
+				missed[datapath.Spell(datapath.Of(path...))] = true
+			}
+		}
+	}
+
+	return slices.Sorted(maps.Keys(missed))
 }
 
 // ofKeptValues returns a finding for each path at which the reply of a patch shows a field that the patch has removed

@@ -26,7 +26,7 @@ func shareExaminers() []op.Examiner {
 		op.Examine(objects.Create, ofCreate).If("scope_id", mayCreatePersonal),
 		op.Examine(objects.CreateMany, ofCreateMany).If("scope_id", mayCreatePersonal),
 		op.Examine(portable.Upsert, ofUpsertedData).If("", mayExamineUpsert),
-		op.Examine(portable.Import, ofImport).If("scope_id", mayCreatePersonal),
+		op.Examine(portable.Import, ofImportedData).If("", mayExamineImport),
 		op.Examine(flow.Promote, ofPromote).If("scope_id", mayPromotePersonal),
 		op.Examine(branch.Merge, ofMerge).If("", mayExamineMerge),
 		op.Examine(environments.Create, ofEnvironment).If("object_ids", namesNoOrg),

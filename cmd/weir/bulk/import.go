@@ -154,7 +154,7 @@ func (o *importOptions) run(c *cobra.Command, path string, target *remote.Target
 
 	progress.Clear()
 	verbs.NotePublic(c, s.public.Load())
-	verbs.WarnOf(c, s.findings.Load())
+	verbs.WarnOf(c, &s.findings)
 	if err == nil && o.input.DryRun && o.input.Key != "" {
 		err = r.findRepeatedKeys(o.input.Key)
 	}

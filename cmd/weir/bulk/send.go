@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -48,8 +49,20 @@ type sender struct {
 	fresh atomic.Int64
 	// public is the public access of a scope that objects are shared into, if it has any.
 	public atomic.Pointer[tenancy.Public]
-	// findings come from the last call that had any. They are printed once, and not for each row.
-	findings atomic.Pointer[[]op.GuardFinding]
+	// findings come from all calls. They are printed once, and not for each row.
+	findings   []op.GuardFinding
+	findingsMu sync.Mutex
+}
+
+// keepFindings adds the findings of a call. Of those with the same code and fix, the last one stays.
+func (s *sender) keepFindings(found []op.GuardFinding) {
+	s.findingsMu.Lock()
+	defer s.findingsMu.Unlock()
+
+	s.findings = slices.DeleteFunc(s.findings, func(old op.GuardFinding) bool {
+		return slices.ContainsFunc(found, func(f op.GuardFinding) bool { return f.Code == old.Code && f.Fix == old.Fix })
+	})
+	s.findings = append(s.findings, found...)
 }
 
 // row is a record with its result. The status is empty while it has none.
@@ -268,7 +281,7 @@ func (s *sender) importRows(ctx context.Context, rows []*row, name string, offse
 		s.public.Store(out.Public)
 	}
 	if out.Findings != nil {
-		s.findings.Store(out.Findings)
+		s.keepFindings(*out.Findings)
 	}
 
 	for i, r := range rows {

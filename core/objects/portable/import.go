@@ -64,12 +64,15 @@ type ImportOutput struct {
 	op.Examined
 }
 
-// SetFindings replaces the findings, and repeats them in the warning of each new object.
+// SetFindings replaces the findings, and repeats those about new objects in the warning of each of them.
 func (o *ImportOutput) SetFindings(all []op.GuardFinding) {
 	o.Examined.SetFindings(all)
+
+	isOfMerge := func(f op.GuardFinding) bool { return f.Code == objects.CodeRenamedKept }
+	ofNew := slices.DeleteFunc(slices.Clone(all), isOfMerge)
 	for i, r := range o.Items {
 		if r.Status == Created {
-			o.Items[i].Warning = objects.WithFindings(r.Warning, all)
+			o.Items[i].Warning = objects.WithFindings(r.Warning, ofNew)
 		}
 	}
 }
