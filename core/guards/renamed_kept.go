@@ -152,11 +152,18 @@ func missedByImport(v *op.View, in portable.ImportInput, out portable.ImportOutp
 		}
 
 		patch, _ := canon.Parse(canon.OrEmptyObject(item.Data))
+		if !hasNull(patch) {
+			continue
+		}
+
+		var paths rename.Field
 		for _, f := range renamed {
 			op.TurnOf(v).Yield()
-			for _, path := range missedPaths(f, patch) {
-				missed[datapath.Spell(datapath.Of(path...))] = true
-			}
+			paths = append(paths, missedPaths(f, patch)...)
+		}
+
+		for _, path := range outermost(paths) {
+			missed[datapath.Spell(datapath.Of(path...))] = true
 		}
 	}
 
@@ -165,7 +172,7 @@ func missedByImport(v *op.View, in portable.ImportInput, out portable.ImportOutp
 
 // ofKeptValues returns a finding for each path at which the reply of a patch shows a field that the patch has removed
 // at another one.
-func ofKeptValues(v *op.View, text op.JSON, pointer string, out *objects.Object, allData bool) (found []finding) {
+func ofKeptValues(v *op.View, text op.JSON, pointer string, out *objects.Object, allData bool) []finding {
 	renamed := contract.RenamedFields(v, out.Type)
 	if renamed == nil {
 		return nil
@@ -183,12 +190,37 @@ func ofKeptValues(v *op.View, text op.JSON, pointer string, out *objects.Object,
 		kept = append(kept, missedPaths(f, patch).Present(data)...)
 	}
 
-	for _, path := range kept {
-		isParent := func(p rename.Path) bool { return len(p) < len(path) && slices.Equal(p, path[:len(p)]) }
-		if shown.Mask.Affects(path) || slices.ContainsFunc(kept, isParent) {
-			continue
-		}
+	isHidden := func(path rename.Path) bool { return shown.Mask.Affects(path) }
 
+	return keptFindings(slices.DeleteFunc(outermost(kept), isHidden), pointer)
+}
+
+// PredictKeptValues returns the findings that object.patch would report for some data, since it has no dry run.
+func PredictKeptValues(renamed rename.Fields, data, patch canon.Value) []op.GuardFinding {
+	if renamed == nil || !hasNull(patch) {
+		return nil
+	}
+
+	merged := canon.Merge(data, patch)
+	var kept rename.Field
+	for _, f := range renamed {
+		kept = append(kept, missedPaths(f, patch).Present(merged)...)
+	}
+
+	return keptFindings(outermost(kept), "/patch")
+}
+
+// outermost returns the paths that are not below another one.
+func outermost(paths rename.Field) rename.Field {
+	return slices.DeleteFunc(slices.Clone(paths), func(path rename.Path) bool {
+		isParent := func(p rename.Path) bool { return len(p) < len(path) && slices.Equal(p, path[:len(p)]) }
+
+		return slices.ContainsFunc(paths, isParent)
+	})
+}
+
+func keptFindings(kept rename.Field, pointer string) (found []finding) {
+	for _, path := range kept {
 		spelled := datapath.Spell(datapath.Of(path...))
 		found = append(found, finding{
 			Code: objects.CodeRenamedKept, Pointer: pointer,
