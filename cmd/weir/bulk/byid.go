@@ -12,11 +12,14 @@ import (
 	"github.com/weir-store/weir/client"
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/nodeschema"
+	"github.com/weir-store/weir/cmd/weir/verbs"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/portable"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
+	"github.com/weir-store/weir/core/rename"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/datafile"
 	"github.com/weir-store/weir/internal/importplan"
@@ -35,6 +38,8 @@ type editor struct {
 	layout *layout
 	// kindsOf is the type whose contracts and objects have decided the kinds of the columns; empty if none has.
 	kindsOf string
+	// renamed has the renamed fields of the types that a dry run has looked up.
+	renamed map[string]rename.Fields
 }
 
 // edit is a row with the newest version of its object, and its result. The status is empty while it has none.
@@ -142,6 +147,11 @@ func (d *editor) runPage(ctx context.Context, page []*edit) error {
 	if !d.options.input.DryRun {
 		return nil
 	}
+
+	if err := d.predictFindings(ctx, page); err != nil {
+		return err
+	}
+
 	return d.rehearse(ctx, page)
 }
 
@@ -269,8 +279,12 @@ func (d *editor) runRow(ctx context.Context, e *edit) error {
 		if err != nil {
 			return e.refuse(err)
 		}
-		x.warnings = append(x.warnings, patched.Warning)
+
+		found := optional.Or(patched.Findings, nil)
+		d.keepFindings(found)
+		x.warnings = append(x.warnings, verbs.OwnWarning(patched.Warning, found))
 	}
+
 	e.result.Warning = joinWarnings(x.warnings...)
 	return nil
 }

@@ -12,9 +12,37 @@ func TestImportWarnsOfAKeptRenamedField(t *testing.T) {
 	w.constrain(w.root, `{"type":"customer","name":"email","paths":["data.email"],"per":"cluster"}`)
 	w.Call(w.ann, "object.create", `{"type":"customer","data":{"email":"a@example.org","mobile":"1"}}`)
 
-	file := w.write("a.ndjson", strings.Repeat(`{"email":"a@example.org","phone":null}`+"\n", 600)) // two calls
-	out := w.ann.weir(0, "import", file, "--type", "customer", "--key", "email")
-	if got := strings.Count(out, "also set data.mobile to null"); got != 1 {
-		t.Errorf("an import that clears one path printed the finding %d times, want once:\n%s", got, out)
+	// Two calls clear one path, and the last one clears the other.
+	rows := strings.Repeat(`{"email":"a@example.org","phone":null}`+"\n", 1000) + `{"email":"a@example.org","mobile":null}`
+	out := w.ann.weir(0, "import", w.write("a.ndjson", rows), "--type", "customer", "--key", "email")
+	for _, path := range []string{"data.mobile", "data.phone"} {
+		if got := strings.Count(out, "also set "+path+" to null"); got != 1 {
+			t.Errorf("the import printed the finding for %s %d times, want once:\n%s", path, got, out)
+		}
+	}
+}
+
+func TestEmptiedCellWarnsOfAKeptRenamedField(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.Call(w.root, "contract.set", `{"type":"item","schema":{},"renamed":{"data.phone":"data.mobile"}}`)
+	for range 3 {
+		w.Call(w.ann, "object.create", `{"type":"item","data":{"phone":"x1","mobile":"x1"}}`)
+	}
+
+	table := w.ann.exportTable("--fields", "id,version,data.mobile,data.phone")
+	for _, row := range []struct {
+		cells   string
+		options []string
+		want    int
+	}{
+		{",,", []string{"--dry-run"}, 0},
+		{",x1,", []string{"--dry-run"}, 1},
+		{",x1,", nil, 1},
+	} {
+		out := w.ann.byID(0, strings.ReplaceAll(table, ",x1,x1", row.cells), row.options...)
+		if got := strings.Count(out, "also set data.mobile to null"); got != row.want {
+			t.Errorf("cells %q with %q: %d findings, want %d:\n%s", row.cells, row.options, got, row.want, out)
+		}
 	}
 }
