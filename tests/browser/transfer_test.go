@@ -158,6 +158,34 @@ func TestImportWithChoicesAndExport(t *testing.T) {
 	}
 }
 
+func TestImportWarnsOfAKeptRenamedField(t *testing.T) {
+	t.Parallel()
+	w := sharedWorld(t)
+	const objectType = "renamed_caller"
+	renamed := object{"data.phone": "data.mobile"}
+	w.root.must(t, "PUT", "/v1/contracts/"+objectType, object{"schema": object{}, "renamed": renamed})
+	constraints := "/v1/object-types/" + objectType + "/unique"
+	w.root.must(t, "POST", constraints+"/name", object{"paths": []string{"data.name"}, "per": "creator"})
+	until(t, "the constraint", func() bool {
+		return w.root.must(t, "GET", constraints, nil)["items"].([]any)[0].(object)["status"] == "active"
+	})
+
+	owner := w.newUser(t, "Rita Renames")
+	owner.create(t, "/v1/objects", object{"type": objectType, "data": object{"name": "Ann", "mobile": "1"}})
+	p := newPage(t, w.store)
+	p.signInWithKey(owner, "/objects?type="+objectType)
+
+	p.click("Import")
+	p.chooseFile("callers.json", `[{"name":"Ann","phone":null}]`)
+	p.waitText("dialog [role=status]", "1 would fail")
+	p.selectIn(`select:has([value="name"])`, "name")
+	p.waitText("dialog .warning", "also set data.mobile to null")
+
+	p.clickOn("dialog button", "Import")
+	p.waitText("dialog button.primary", "Done")
+	p.waitText("dialog .warning", "also set data.mobile to null")
+}
+
 func TestImportTwoSpreadsheets(t *testing.T) {
 	t.Parallel()
 	w := sharedWorld(t)

@@ -5,7 +5,7 @@ import { changed } from "../ui/actions.js";
 import { button, fill, h, note } from "../ui/dom.js";
 import { field, messageOf, select } from "../ui/form.js";
 import { readersOf } from "../ui/reasons.js";
-import { bytes, count, number } from "../ui/text.js";
+import { bytes, count, number, sentence } from "../ui/text.js";
 import { declareChanges } from "../ui/unsaved.js";
 import { here } from "../url.js";
 import { ColumnList, findingList, firstRows, noteList, summary } from "./import-preview.js";
@@ -290,6 +290,7 @@ export class ImportDialog {
     fill(this.#status, h("strong", {}, summary(sender)));
     fill(this.#findings,
       sender.public?.read && h("p", { class: "warning" }, `The scope is public: ${readersOf(sender.public)} can read its objects.`),
+      [...sender.generalWarnings].map((text) => h("p", { class: "warning" }, sentence(text))),
       noteList(notes), findingList("error", sender.errors), findingList("warning", sender.warnings));
   }
 
@@ -337,7 +338,7 @@ export class ImportDialog {
       fill(this.#message, messageOf(error));
     }
     this.#isImporting = false;
-    if (sender.complete && sender.errors.length + sender.warnings.length === 0) {
+    if (sender.complete && sender.errors.length + sender.warnings.length + sender.generalWarnings.size === 0) {
       this.dialog.close();
       return;
     }

@@ -1,5 +1,6 @@
 // Sends the rows of a parsed file to object.import, in batches.
 import { call, Problem, randomID } from "../api.js";
+import { warningsOf } from "../ui/findings.js";
 
 /** @typedef {Output<"object.parse">} Parsed */
 /** @typedef {Parsed["rows"][number]} ParsedRow */
@@ -46,6 +47,11 @@ export class RowSender {
   errors = [];
   /** @type {Finding[]} */
   warnings = [];
+  /**
+   * The findings that belong to no single row.
+   * @type {Set<string>}
+   */
+  generalWarnings = new Set();
   /** The number of rows that were answered by the store. */
   sent = 0;
   /** Whether a call may have written rows that are not counted. */
@@ -108,7 +114,12 @@ export class RowSender {
       // The first half of a batch keeps its key, so the store never runs both.
       idempotencyKey: `${this.request}-${this.sent}`,
     });
+
     this.public ??= output.public;
+    for (const text of warningsOf(output)) {
+      if (!output.items.some((item) => item.warning?.includes(text))) this.generalWarnings.add(text);
+    }
+
     return output.items;
   }
 
