@@ -25,7 +25,7 @@ import (
 func mayKeepValue(member string) func(call op.Applied) bool {
 	return func(call op.Applied) bool {
 		patch, _ := call.Input.Get(member)
-		if !hasNull(patch) {
+		if !HasNull(patch) {
 			return false
 		}
 
@@ -42,14 +42,14 @@ func mayKeepValue(member string) func(call op.Applied) bool {
 	}
 }
 
-// hasNull reports whether a patch may remove a member.
-func hasNull(patch canon.Value) bool {
+// HasNull reports whether a patch may remove a member.
+func HasNull(patch canon.Value) bool {
 	if patch.Kind == canon.Object && patch.Text != "" {
 		return strings.Contains(patch.Text, ":null")
 	}
 
 	return slices.ContainsFunc(patch.Members, func(m canon.Member) bool {
-		return m.Value.Kind == canon.Null || hasNull(m.Value)
+		return m.Value.Kind == canon.Null || HasNull(m.Value)
 	})
 }
 
@@ -108,7 +108,7 @@ func mayMergeNull(call op.Applied) (possible bool) {
 			typ, _ := item.Get("type")
 			data, _ := item.Get("data")
 
-			return hasNull(data) && contract.RenamedFields(v, typ.Text) != nil
+			return HasNull(data) && contract.RenamedFields(v, typ.Text) != nil
 		})
 	})
 
@@ -152,7 +152,7 @@ func missedByImport(v *op.View, in portable.ImportInput, out portable.ImportOutp
 		}
 
 		patch, _ := canon.Parse(canon.OrEmptyObject(item.Data))
-		if !hasNull(patch) {
+		if !HasNull(patch) {
 			continue
 		}
 
@@ -197,7 +197,7 @@ func ofKeptValues(v *op.View, text op.JSON, pointer string, out *objects.Object,
 
 // PredictKeptValues returns the findings that object.patch would report for some data, since it has no dry run.
 func PredictKeptValues(renamed rename.Fields, data, patch canon.Value) []op.GuardFinding {
-	if renamed == nil || !hasNull(patch) {
+	if renamed == nil || !HasNull(patch) {
 		return nil
 	}
 

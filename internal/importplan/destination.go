@@ -175,6 +175,7 @@ func (d *Destination) RenamedFields(ctx context.Context, objectType string) (ren
 		for c, err := range items(contracts) {
 			switch {
 			case IsDenied(err) || fault.Is(err, fault.NotFound):
+				d.Note("you may not list the contracts, so emptied cells are not checked for renamed fields")
 				return nil, nil
 			case err != nil:
 				return nil, err

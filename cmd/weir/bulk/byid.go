@@ -148,11 +148,11 @@ func (d *editor) runPage(ctx context.Context, page []*edit) error {
 		return nil
 	}
 
-	if err := d.predictFindings(ctx, page); err != nil {
+	if err := d.rehearse(ctx, page); err != nil {
 		return err
 	}
 
-	return d.rehearse(ctx, page)
+	return d.predictFindings(ctx, page)
 }
 
 // fetch reads the objects of rows.

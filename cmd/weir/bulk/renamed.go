@@ -16,7 +16,7 @@ func (d *editor) predictFindings(ctx context.Context, page []*edit) error {
 	}
 
 	for _, e := range page {
-		if e.result.Status != portable.Updated {
+		if e.result.Status != portable.Updated || !guards.HasNull(e.patch) {
 			continue
 		}
 

@@ -46,3 +46,39 @@ func TestEmptiedCellWarnsOfAKeptRenamedField(t *testing.T) {
 		}
 	}
 }
+
+func TestDryRunPredictsKeptRenamedFields(t *testing.T) {
+	t.Parallel()
+	const finding = "also set data.mobile to null"
+	for _, row := range []struct {
+		name, schema       string
+		archived, isDenied bool
+		status             int
+		want               string
+		wantsFinding       bool
+	}{
+		{name: "archived contract", schema: `{}`, archived: true, want: "1 to update", wantsFinding: true},
+		{name: "refused row", schema: `{"required":["phone"]}`, status: 1, want: "1 would fail"},
+		{name: "limited key", schema: `{}`, isDenied: true, want: "not checked for renamed fields"},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			w := newWorld(t)
+			w.Call(w.root, "contract.set", `{"type":"item","schema":%s,"renamed":{"data.phone":"data.mobile"}}`, row.schema)
+			w.Call(w.ann, "object.create", `{"type":"item","data":{"phone":"x1","mobile":"x1"}}`)
+			table := w.ann.exportTable("--fields", "id,version,data.mobile,data.phone")
+
+			if row.archived {
+				w.Call(w.root, "contract.archive", `{"type":"item"}`)
+			}
+			if row.isDenied {
+				const key = `{"id":"ann","name":"edit","scopes":["object.export","object.import","object.patch"]}`
+				w.ann.token = w.Call(w.ann, "key.create", key)["token"].(string)
+			}
+
+			out := w.ann.byID(row.status, strings.Replace(table, ",x1,x1", ",x1,", 1), "--dry-run")
+			if !strings.Contains(out, row.want) || strings.Contains(out, finding) != row.wantsFinding {
+				t.Errorf("want %q, and the finding: %v; got:\n%s", row.want, row.wantsFinding, out)
+			}
+		})
+	}
+}
