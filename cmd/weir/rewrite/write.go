@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	// batchSize keeps a batch below the 5 ms from which the leader throttles it while other tenants write.
+	// batchSize keeps a usual batch below the 5 ms from which the leader throttles it while other tenants write.
 	batchSize = 20
 	// batchBytes and batchNames keep a batch within the limits of a request, with the last patch of a dry run.
 	// itemNames are those around each patch.
