@@ -162,7 +162,7 @@ func missedByImport(v *op.View, in portable.ImportInput, out portable.ImportOutp
 			paths = append(paths, missedPaths(f, patch)...)
 		}
 
-		for _, path := range outermost(paths) {
+		for _, path := range paths.Outermost() {
 			missed[datapath.Spell(datapath.Of(path...))] = true
 		}
 	}
@@ -192,7 +192,7 @@ func ofKeptValues(v *op.View, text op.JSON, pointer string, out *objects.Object,
 
 	isHidden := func(path rename.Path) bool { return shown.Mask.Affects(path) }
 
-	return keptFindings(slices.DeleteFunc(outermost(kept), isHidden), pointer)
+	return keptFindings(slices.DeleteFunc(kept.Outermost(), isHidden), pointer)
 }
 
 // PredictKeptValues returns the findings that object.patch would report for some data, since it has no dry run.
@@ -207,16 +207,7 @@ func PredictKeptValues(renamed rename.Fields, data, patch canon.Value) []op.Guar
 		kept = append(kept, missedPaths(f, patch).Present(merged)...)
 	}
 
-	return keptFindings(outermost(kept), "/patch")
-}
-
-// outermost returns the paths that are not below another one.
-func outermost(paths rename.Field) rename.Field {
-	return slices.DeleteFunc(slices.Clone(paths), func(path rename.Path) bool {
-		isParent := func(p rename.Path) bool { return len(p) < len(path) && slices.Equal(p, path[:len(p)]) }
-
-		return slices.ContainsFunc(paths, isParent)
-	})
+	return keptFindings(kept.Outermost(), "/patch")
 }
 
 func keptFindings(kept rename.Field, pointer string) (found []finding) {

@@ -111,6 +111,13 @@ func (f Field) Has(path Path) bool {
 	return slices.ContainsFunc(f, func(other Path) bool { return slices.Equal(other, path) })
 }
 
+// Outermost returns the paths that are not below another one. They can come from several fields.
+func (f Field) Outermost() Field {
+	return slices.DeleteFunc(slices.Clone(f), func(path Path) bool {
+		return slices.ContainsFunc(f, func(parent Path) bool { return isBelow(path, parent) })
+	})
+}
+
 // Key returns a text that only fields with the same paths share.
 func (f Field) Key() string {
 	texts := make([]string, len(f))
