@@ -12,7 +12,6 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/registry/contract"
-	"github.com/weir-store/weir/core/rename"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/org"
 	"github.com/weir-store/weir/core/urn"
@@ -161,32 +160,6 @@ func (d *Destination) contracts(ctx context.Context, objectType string) (schemas
 		schemas = append(schemas, &schemaWalk{root: root, patterns: map[string]*regexp.Regexp{}})
 	}
 	return schemas, nil
-}
-
-// RenamedFields returns the renamed fields of a type; nil if the caller may not list the contracts.
-func (d *Destination) RenamedFields(ctx context.Context, objectType string) (rename.Fields, error) {
-	for _, status := range []string{contract.Active, contract.Archived} { // renamed outlasts the contract
-		contracts := func(cursor string) (op.Page[contract.Contract], error) {
-			in := contract.ListInput{Type: objectType, Status: status, Paging: op.Paging{Cursor: cursor}}
-
-			return contract.List.Call(ctx, d.Runner, in)
-		}
-
-		for c, err := range items(contracts) {
-			switch {
-			case IsDenied(err) || fault.Is(err, fault.NotFound):
-				d.Note("you may not list the contracts, so emptied cells are not checked for renamed fields")
-				return nil, nil
-			case err != nil:
-				return nil, err
-			case c.OrgID == "":
-				_, renamed, _ := contract.ParseRenamed(c.Renamed) // the store has accepted them
-				return renamed, nil
-			}
-		}
-	}
-
-	return nil, nil
 }
 
 // DecideKinds gives the columns their kinds from the contracts of a type, and else from its stored objects. It returns the stored

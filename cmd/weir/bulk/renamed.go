@@ -3,9 +3,13 @@ package bulk
 import (
 	"context"
 
+	"github.com/weir-store/weir/cmd/weir/remote"
+	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/guards"
 	"github.com/weir-store/weir/core/objects/portable"
+	"github.com/weir-store/weir/core/registry/contract"
 	"github.com/weir-store/weir/core/rename"
+	"github.com/weir-store/weir/internal/importplan"
 )
 
 // predictFindings keeps the findings that the patches of a dry run would get for renamed fields. The store sees only
@@ -23,7 +27,7 @@ func (d *editor) predictFindings(ctx context.Context, page []*edit) error {
 		renamed, known := d.renamed[e.object.Type]
 		if !known {
 			var err error
-			if renamed, err = d.destination.RenamedFields(ctx, e.object.Type); err != nil {
+			if renamed, err = d.findRenamed(ctx, e.object.Type); err != nil {
 				return err
 			}
 			d.renamed[e.object.Type] = renamed
@@ -33,4 +37,20 @@ func (d *editor) predictFindings(ctx context.Context, page []*edit) error {
 	}
 
 	return nil
+}
+
+// findRenamed returns the renamed fields of a type; nil if the caller may not list the contracts.
+func (d *editor) findRenamed(ctx context.Context, objectType string) (rename.Fields, error) {
+	c, err := remote.ClusterContract(ctx, d.runner, objectType)
+	if importplan.IsDenied(err) || fault.Is(err, fault.NotFound) {
+		d.destination.Note("you may not list the contracts, so emptied cells are not checked for renamed fields")
+		return nil, nil
+	}
+	if c == nil {
+		return nil, err
+	}
+
+	_, renamed, _ := contract.ParseRenamed(c.Renamed) // the store has accepted them
+
+	return renamed, nil
 }

@@ -5,7 +5,7 @@ import (
 	"crypto/sha256"
 	"net/http"
 
-	"github.com/weir-store/weir/client"
+	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
@@ -50,25 +50,16 @@ func (g *guards) tolerate(err error, warning string) error {
 }
 
 func (g *guards) loadContract(ctx context.Context) error {
-	for _, status := range []string{contract.Active, contract.Archived} { // renamed outlasts the contract
-		for c, err := range client.Pages(ctx, g.runner, contract.List, contract.ListInput{Type: g.typ, Status: status}) {
-			if err != nil {
-				return err
-			}
+	c, err := remote.ClusterContract(ctx, g.runner, g.typ)
+	if c == nil {
+		return err
+	}
 
-			if c.OrgID != "" {
-				continue
-			}
-
-			_, g.renamed, _ = contract.ParseRenamed(c.Renamed) // the store has accepted them
-			if status == contract.Active && c.Mode == contract.ModeWarn {
-				c.Digest = sha256.Sum256(c.Schema)
-				g.warning = &c
-				g.validator = schema.New()
-			}
-
-			return nil
-		}
+	_, g.renamed, _ = contract.ParseRenamed(c.Renamed) // the store has accepted them
+	if c.Status == contract.Active && c.Mode == contract.ModeWarn {
+		c.Digest = sha256.Sum256(c.Schema)
+		g.warning = c
+		g.validator = schema.New()
 	}
 
 	return nil
