@@ -1,6 +1,7 @@
 package objects
 
 import (
+	"cmp"
 	"iter"
 	"math"
 	"slices"
@@ -136,7 +137,10 @@ type Cache interface {
 // OffersOf returns the name under which the cache counts the memory and the loads for the offers to a principal.
 func OffersOf(principal urn.ID) urn.ID { return "offers to " + principal }
 
-// Property returns the value of one of search.Properties.
+// FirstOwnerID returns the principal that owned the object when it was created. No transfer changes it.
+func (h *Header) FirstOwnerID() urn.ID { return cmp.Or(h.OnBehalfOf, h.CreatedBy) }
+
+// Property returns the value of one of search.Properties, or of search.FirstOwnerID.
 func (h *Header) Property(name string) search.Value {
 	switch name {
 	case "id":
@@ -145,6 +149,8 @@ func (h *Header) Property(name string) search.Value {
 		return search.Text(h.Type)
 	case "owner_id":
 		return search.Text(string(h.OwnerID))
+	case search.FirstOwnerID:
+		return search.Text(string(h.FirstOwnerID()))
 	case "version":
 		return search.ValueOf(canon.Value{Kind: canon.Number, Text: strconv.FormatUint(h.Version, 10)})
 	case "created_at":

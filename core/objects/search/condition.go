@@ -24,10 +24,12 @@ type condition struct {
 	negated bool
 	// hasSubquery is set for an IN whose values come from a subquery.
 	hasSubquery bool
-	operands    []condition
-	// path is an index of Query.paths.
-	path   int
-	values []Value
+	// comparesPaths is set in a Predicate for a comparison of path with other, which has no values.
+	comparesPaths bool
+	operands      []condition
+	// path and other are indexes of Query.paths.
+	path, other int
+	values      []Value
 }
 
 // verdict is the result of a condition. It is unknown if it depends on the rest of a value that was cut.

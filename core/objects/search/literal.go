@@ -9,7 +9,7 @@ func (q *Query) Warning() string { return q.warning }
 // them, and warns of a value of another kind.
 func (p *parser) literal(c *condition) Value {
 	start := p.skipSpace()
-	v, path := p.value(), p.query.paths[c.path]
+	v, path := p.value(), p.query.paths[c.path].withoutOld()
 	switch name := path[0]; name {
 	case Data:
 	case "version":
@@ -47,7 +47,7 @@ func (p *parser) timeLiteral(start int, property string, op operator, v Value) V
 
 // checkPattern warns of LIKE on the property that is a number.
 func (p *parser) checkPattern(c *condition) {
-	if p.query.paths[c.path][0] == "version" {
+	if p.query.paths[c.path].withoutOld()[0] == "version" {
 		p.warn(p.skipSpace(), "version is a number, so a pattern never matches; compare it with a number, such as version = 3")
 	}
 }

@@ -28,6 +28,7 @@ type parser struct {
 	conditions, values, levels int
 	// withoutSubqueries is set for a condition on one object.
 	inSubquery, withoutSubqueries bool
+	dialect                       dialect
 }
 
 // Where adds a filter, in the syntax of an SQL WHERE clause.
@@ -110,7 +111,7 @@ var comparisons = []struct {
 
 func (p *parser) comparison() condition {
 	p.count(&p.conditions, maxConditions, p.skipSpace(), "a filter has at most 32 conditions; use IN for several values of one path")
-	c := condition{path: p.query.use(p.path()), op: equal}
+	c := condition{path: p.query.use(p.operand()), op: equal}
 	start := p.skipSpace()
 	if p.take("==") {
 		p.fail(start, "write = instead of ==")
@@ -118,6 +119,12 @@ func (p *parser) comparison() condition {
 	for _, known := range comparisons {
 		if p.take(known.symbol) {
 			c.op, c.negated = known.op, known.negated
+			if p.atOperand() {
+				c.comparesPaths = true
+				c.other = p.query.use(p.operand())
+				return c
+			}
+
 			c.values = []Value{p.literal(&c)}
 			return c
 		}
@@ -146,6 +153,10 @@ func (p *parser) comparison() condition {
 // list returns the values after IN, sorted. It returns none for a subquery; see Resolve.
 func (p *parser) list(c *condition) (values []Value) {
 	const problem = "IN takes values in parentheses, with commas between them, such as IN ('a', 'b')"
+	if p.atOperand() {
+		p.fail(p.at, "to look for a value in the list at a path, compare with =, such as me = data.approvers")
+	}
+
 	if !p.take("(") {
 		p.fail(p.at, problem)
 	}

@@ -1,0 +1,130 @@
+package search
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/weir-store/weir/core/fault"
+)
+
+// The names that only a Predicate knows.
+const (
+	// FirstOwnerID is the property for the principal that owned the object when it was created.
+	FirstOwnerID = "first_owner_id"
+	// oldName precedes a path into the stored object, and meName is the user for whom a call acts.
+	oldName = "old"
+	meName  = "me"
+)
+
+// Predicate is the condition of a rule or a grant: a filter on one object that can also compare two paths. It is
+// immutable, so calls can share it.
+type Predicate struct{ query Query }
+
+// dialect is the kind of text that a parser reads.
+type dialect uint8
+
+const (
+	filterDialect dialect = iota
+	objectDialect
+	changeDialect
+)
+
+// ParsePredicate parses a predicate. With ofChange it can use old. and me. place is its JSON Pointer, for the fault.
+func ParsePredicate(text, place string, ofChange bool) (*Predicate, *fault.Fault) {
+	result := &Predicate{}
+	p := parser{scanner: newScanner(text, place), query: &result.query, withoutSubqueries: true, dialect: objectDialect}
+	if ofChange {
+		p.dialect = changeDialect
+	}
+
+	if f := p.where(); f != nil {
+		return nil, f
+	}
+
+	return result, nil
+}
+
+// Paths returns each path that the predicate reads, in the new or in the stored object, without old.
+func (p *Predicate) Paths() []Path {
+	var all Query
+	for _, path := range p.query.paths {
+		if path[0] != meName {
+			all.use(path.withoutOld())
+		}
+	}
+
+	return all.paths
+}
+
+// ReadsOld reports whether the predicate has a path with old.
+func (p *Predicate) ReadsOld() bool { return p.query.Uses(oldName) }
+
+// ReadsNew reports whether the predicate reads a property without old.
+func (p *Predicate) ReadsNew(property string) bool { return p.query.Uses(property) }
+
+// Warning is Query.Warning.
+func (p *Predicate) Warning() string { return p.query.warning }
+
+func (p Path) isOld() bool { return p[0] == oldName }
+
+func (p Path) withoutOld() Path {
+	if p.isOld() {
+		return p[1:]
+	}
+
+	return p
+}
+
+// operand scans a path, or in a predicate also me and a path with old.
+func (p *parser) operand() Path {
+	if p.dialect == filterDialect {
+		return p.path()
+	}
+
+	start := p.skipSpace()
+	switch word := p.word(); {
+	case strings.EqualFold(word, meName) && p.peek() != '.':
+		p.requireChange(start, "me is only known in a rule; compare with owner_id or first_owner_id")
+		return Path{meName}
+	case strings.EqualFold(word, oldName) && p.peek() == '.':
+		p.requireChange(start, "old. is only known in a rule; remove it")
+		if p.fault == nil {
+			p.at++
+		}
+
+		return append(Path{oldName}, p.predicatePath()...)
+	}
+
+	p.at = start
+
+	return p.predicatePath()
+}
+
+func (p *parser) requireChange(at int, problem string) {
+	if p.dialect != changeDialect {
+		p.fail(at, problem)
+	}
+}
+
+// predicatePath scans a path, which can be FirstOwnerID.
+func (p *parser) predicatePath() Path {
+	if p.keyword(FirstOwnerID) {
+		return Path{FirstOwnerID}
+	}
+
+	return p.path()
+}
+
+// atOperand reports whether the right side of a comparison is a path, and not a value.
+func (p *parser) atOperand() bool {
+	if p.dialect == filterDialect {
+		return false
+	}
+
+	start := p.skipSpace()
+	word := p.word()
+	p.at = start
+
+	return slices.Contains(Properties, word) || slices.Contains([]string{Data, FirstOwnerID}, word) ||
+		strings.EqualFold(word, oldName) || strings.EqualFold(word, meName)
+}
