@@ -218,6 +218,10 @@ func objectChecks() objects.Wiring {
 				Name: "defaults", Objects: creations, Since: feature.ContractDefaults,
 				Applies: contract.HasDefaults, Run: contract.AddDefaults,
 			},
+			{
+				Name: "rules with when", Objects: creations | changes | entries | reentries | revivals, Files: creations | changes,
+				Since: feature.DataRules, Applies: access.DeniesByData, Asks: rules.LikelyOnData, Run: access.CheckData,
+			},
 		},
 		BeforeStore: []objects.Check{
 			{

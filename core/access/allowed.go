@@ -18,8 +18,9 @@ type ActionsInput struct {
 
 // RecordActions are the operations that the caller can run on a record.
 type RecordActions struct {
-	ID         string   `json:"id" doc:"the ID from the input; empty for the operations that need no record"`
-	Operations []string `json:"operations" doc:"the names of the operations, sorted"`
+	ID            string   `json:"id" doc:"the ID from the input; empty for the operations that need no record"`
+	Operations    []string `json:"operations" doc:"the names of the operations, sorted"`
+	DependsOnData []string `json:"depends_on_data,omitempty" doc:"those of the operations that a rule with the condition when can still deny, by the data of the write"`
 }
 
 // AllowedActions is the answer of Actions.
@@ -56,7 +57,8 @@ var Actions = op.NewQuery(Ops, op.Spec[ActionsInput, AllowedActions]{
 		if err != nil {
 			return AllowedActions{}, err
 		}
-		out.Items = append(out.Items, RecordActions{ID: id, Operations: names})
+		item := RecordActions{ID: id, Operations: names, DependsOnData: dependingOnData(v, names, urn.ID(id))}
+		out.Items = append(out.Items, item)
 	}
 	return out, nil
 })

@@ -17,10 +17,11 @@ import (
 
 // Verdict is the answer to a Question.
 type Verdict struct {
-	Allowed  bool        `json:"allowed" doc:"whether the action is allowed"`
-	Level    op.Level    `json:"level" doc:"the principal's level on the target: none, read, write, admin or owner"`
-	Why      []op.Reason `json:"why" doc:"the reasons for the access"`
-	DeniedBy *urn.ID     `json:"denied_by" doc:"the rule that denies the action; null if none does"`
+	Allowed       bool        `json:"allowed" doc:"whether the action is allowed"`
+	Level         op.Level    `json:"level" doc:"the principal's level on the target: none, read, write, admin or owner"`
+	Why           []op.Reason `json:"why" doc:"the reasons for the access"`
+	DeniedBy      *urn.ID     `json:"denied_by" doc:"the rule that denies the action; null if none does"`
+	DependsOnData bool        `json:"depends_on_data,omitempty" doc:"true if a rule with the condition when can still deny the action, by the data of the write"`
 }
 
 // Check answers whether a principal may perform an action. In a query about the past, it uses the
@@ -135,7 +136,10 @@ func answer(v *op.View, in Question, closed bool) (Verdict, error) {
 		traceCheck(v, r.Principal, in, d)
 	}
 
-	return verdict(d), nil
+	out := verdict(d)
+	out.DependsOnData = d.Allowed && DependsOnData(v.View, r, in.Paths)
+
+	return out, nil
 }
 
 // scopeChanges are the actions on a scope whose calls a frozen organization refuses. For the removal of a member, the

@@ -35,19 +35,21 @@ type RequestInput struct {
 
 // Evaluation is the result of evaluating all rules for a request.
 type Evaluation struct {
-	Allowed  bool           `json:"allowed" doc:"whether the verdict is allow. Access rights are not considered; see access.check"`
-	Verdict  string         `json:"verdict" doc:"deny, allow, or none if no rule matches"`
-	Matching []rules.Judged `json:"matching_rules" doc:"the matching rules, highest priority first"`
-	Denying  []rules.Judged `json:"deny_rules" doc:"the matching rules that deny the request"`
-	Allowing []rules.Judged `json:"allow_rules" doc:"the matching rules that allow the request"`
+	Allowed       bool           `json:"allowed" doc:"whether the verdict is allow. Access rights are not considered; see access.check"`
+	Verdict       string         `json:"verdict" doc:"deny, allow, or none if no rule matches"`
+	Matching      []rules.Judged `json:"matching_rules" doc:"the matching rules, highest priority first"`
+	Denying       []rules.Judged `json:"deny_rules" doc:"the matching rules that deny the request"`
+	Allowing      []rules.Judged `json:"allow_rules" doc:"the matching rules that allow the request"`
+	DependsOnData bool           `json:"depends_on_data,omitempty" doc:"true if a rule with the condition when can still deny the action, by the data of the write"`
 }
 
 // Explanation is an Evaluation with the reasons.
 type Explanation struct {
-	Allowed bool           `json:"allowed" doc:"whether the verdict is allow. Access rights are not considered; see access.explain"`
-	Verdict string         `json:"verdict" doc:"deny, allow, or none if no rule matches"`
-	Summary string         `json:"summary" doc:"the verdict in one sentence"`
-	Rules   []rules.Judged `json:"rules" doc:"all rules that apply to the request, including those that do not match"`
+	Allowed       bool           `json:"allowed" doc:"whether the verdict is allow. Access rights are not considered; see access.explain"`
+	Verdict       string         `json:"verdict" doc:"deny, allow, or none if no rule matches"`
+	Summary       string         `json:"summary" doc:"the verdict in one sentence"`
+	Rules         []rules.Judged `json:"rules" doc:"all rules that apply to the request, including those that do not match"`
+	DependsOnData bool           `json:"depends_on_data,omitempty" doc:"true if a rule with the condition when can still deny the action, by the data of the write"`
 }
 
 // Evaluate returns the rules that match a request and their combined verdict. It adds an audit
@@ -68,9 +70,11 @@ var Evaluate = op.NewQuery(rules.Ops, op.Spec[RequestInput, Evaluation]{
 	if err != nil {
 		return Evaluation{}, err
 	}
+
 	out := Evaluation{Matching: []rules.Judged{}, Denying: []rules.Judged{}, Allowing: []rules.Judged{}}
 	out.Verdict, _ = rules.Verdict(judged)
 	out.Allowed = out.Verdict == rules.Allow
+	out.DependsOnData = dependsOnData(judged)
 	for _, j := range judged {
 		switch {
 		case !j.Matched:
@@ -82,6 +86,7 @@ var Evaluate = op.NewQuery(rules.Ops, op.Spec[RequestInput, Evaluation]{
 		}
 		out.Matching = append(out.Matching, j)
 	}
+
 	t := in.target()
 	v.AuditRead(op.Record{
 		Action: "access_check", Entity: t.Entity, TargetType: t.Entity, TargetID: t.ID,
@@ -110,7 +115,11 @@ var ExplainRules = op.NewQuery(rules.Ops, op.Spec[RequestInput, Explanation]{
 		return Explanation{}, err
 	}
 	verdict, summary := rules.Verdict(judged)
-	return Explanation{Allowed: verdict == rules.Allow, Verdict: verdict, Summary: summary, Rules: judged}, nil
+
+	return Explanation{
+		Allowed: verdict == rules.Allow, Verdict: verdict, Summary: summary, Rules: judged,
+		DependsOnData: dependsOnData(judged),
+	}, nil
 })
 
 func (in *RequestInput) validate() *fault.Fault {
@@ -250,6 +259,8 @@ func evaluateRules(v *op.View, p *identity.Principal, r op.Request, question rul
 	if org != "" {
 		s.Org = withRoles(org)
 	}
+
+	s.OnData = rulesOnDataIn(v, r, org, question)
 
 	return rules.EvaluateAll(v, q, s)
 }

@@ -153,7 +153,7 @@ func mergeJudged(all, further []rules.Judged) []rules.Judged {
 		i := slices.IndexFunc(all, func(x rules.Judged) bool { return x.RuleID == j.RuleID })
 		if i < 0 {
 			all = append(all, j)
-		} else if j.Matched && !all[i].Matched {
+		} else if (j.Matched || j.DependsOnData) && !all[i].Matched {
 			all[i] = j
 		}
 	}

@@ -495,6 +495,8 @@ const (
 	BackupInspection Gate = 13
 	// ContractDefaults adds the fields defaults and label to contracts. At earlier levels, they are refused.
 	ContractDefaults Gate = 13
+	// DataRules adds the condition when and the field message to rules. At earlier levels, they are refused.
+	DataRules Gate = 13
 	// FreezeStage refuses each command that changes a frozen organization, except declared ones. At earlier levels,
 	// only the handlers that check for it do.
 	FreezeStage Gate = 13

@@ -138,7 +138,7 @@ func (r *examinedRule) pointer(condition string, i int) string {
 func (e *ruleExaminer) examine(r *examinedRule) []finding {
 	all := slices.Concat(
 		e.ofTerms(r), e.ofPaths(r), e.ofConditionTypes(r), e.ofConditionScopes(r), r.ofCallerWords(), e.ofStages(r),
-		ofReach(r),
+		ofReach(r), e.ofWhen(r),
 	)
 	if len(r.targets) == 0 && r.Type != typeFlag {
 		all = append(all, finding{

@@ -79,7 +79,7 @@ func (r *examinedRule) ofRole(p rules.Placement) []finding {
 		x.Fix = "omit the condition role"
 	case isOrg && r.Type == rules.TypeRedaction:
 		x.Detail = "the condition role matches the role in the scope that gives access, and not in the organization"
-	case isOrg && p.ByPaths && slices.ContainsFunc(roles, isRoleOfProjects):
+	case isOrg && (p.ByPaths || p.ByData) && slices.ContainsFunc(roles, isRoleOfProjects):
 		x.Detail = "the condition role matches the role in the organization, and not in the scopes below"
 	case slices.Contains(roles, string(tenancy.Owner)) && r.mayMeanOwnerOfObject(p):
 		x.Code = "condition-never-matches"
@@ -177,7 +177,7 @@ func (e *ruleExaminer) ofConditionScope(r *examinedRule, id urn.ID) (finding, bo
 		}, true
 	}
 
-	if r.isOnlyForOrgs() {
+	if r.isOnlyForOrgs() || r.predicate() != nil { // which covers all objects in the scope and below it
 		return finding{}, false
 	}
 

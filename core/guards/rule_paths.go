@@ -25,6 +25,8 @@ func (r *examinedRule) paths() (all []rulePath) {
 		for i, text := range r.values("paths") {
 			all = append(all, rulePath{text, r.pointer("paths", i)})
 		}
+
+		all = append(all, r.testedPaths()...)
 	}
 
 	if r.Type == rules.TypeRedaction && r.Parsed {
@@ -130,7 +132,8 @@ func (r *examinedRule) spansOrgs() bool {
 
 // ofRulePath returns a finding unless an object or one of its files can have a field at a path.
 func (f *fields) ofRulePath(p rulePath) []finding {
-	if f.mayBeForFiles(p) {
+	isTested := p.pointer == whenPointer // a predicate reads all fields of a file, and only in a rule that names files
+	if (isTested && f.typ == objects.FileType) || (!isTested && f.mayBeForFiles(p)) {
 		return nil
 	}
 

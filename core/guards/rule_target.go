@@ -51,7 +51,7 @@ func (r *examinedRule) dependsOnOrgOfObjects(p rules.Placement) bool {
 		return a.InOrg || (p.WholeOrg && a.On&rules.Objects != 0)
 	}
 
-	return p.ByPaths || (p.WholeOrg && len(actions) == 0) || slices.ContainsFunc(actions, coversObjects)
+	return p.ByPaths || p.ByData || (p.WholeOrg && len(actions) == 0) || slices.ContainsFunc(actions, coversObjects)
 }
 
 // ofTargetItself returns a finding for a target that a rule can be bound to although it does not exist.
@@ -174,7 +174,7 @@ const examinedChildren = 20
 
 // ofScopesBelow returns a finding if a rule is bound to a scope, but not to one below it that the caller can see.
 func (e *ruleExaminer) ofScopesBelow(r *examinedRule, t rules.Target, p rules.Placement) []finding {
-	if t.TargetType != rules.TargetScope || (p.ScopeKind == tenancy.KindOrg && r.Type != typeRateLimit) {
+	if t.TargetType != rules.TargetScope || p.ByData || (p.ScopeKind == tenancy.KindOrg && r.Type != typeRateLimit) {
 		return nil
 	}
 

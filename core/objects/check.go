@@ -29,6 +29,9 @@ type Check struct {
 	Applies func(v state.View, typ string, org urn.ID) bool `wiring:"optional"`
 	// OnlyAsksIfSealed marks a check that computes its answers at once for plain content, so it needs no rehearsal of its own.
 	OnlyAsksIfSealed bool
+	// Asks reports whether a check of BeforeSeal is likely to call Ask for an object, so that the receiving node rehearses
+	// the command at once. It is nil for the checks that never do.
+	Asks func(v state.View, typ string, org urn.ID) bool `wiring:"optional"`
 }
 
 // covers reports whether the check runs for a change.
@@ -130,9 +133,9 @@ func (c *Mutation) checkAsAdopted(tx *op.Tx) error {
 // derivedContent has the values that all checks of a change share.
 type derivedContent struct {
 	// storedSize is the size of the content unless it is written.
-	storedSize uint64
-	subject    op.Subject
-	parsed     *canon.Value
+	storedSize           uint64
+	subject              op.Subject
+	parsed, parsedBefore *canon.Value
 }
 
 // ChargeParse charges Parse, also where the basis has its result. Content that the command writes is charged already.

@@ -43,9 +43,28 @@ func (c *Mutation) checkDraft(tx *op.Tx) error {
 
 // checked reports whether a check that asks questions applies to the objects of a type. Each such check also covers new objects.
 func checked(v state.View, typ string, org urn.ID) bool {
-	return slices.ContainsFunc(state.Wired[Wiring](v).AfterStore, func(k Check) bool {
+	return asksEarly(v, typ, org) || slices.ContainsFunc(state.Wired[Wiring](v).AfterStore, func(k Check) bool {
 		return k.Applies != nil && !k.OnlyAsksIfSealed && k.Objects.Has(change.Request, change.Create) && k.Applies(v, typ, org)
 	})
+}
+
+// asksEarly reports whether a check of BeforeSeal is likely to ask about an object of a type.
+func asksEarly(v state.View, typ string, org urn.ID) bool {
+	checks := state.Wired[Wiring](v).BeforeSeal
+	for i := range checks {
+		if checks[i].Asks != nil && checks[i].Asks(v, typ, org) {
+			return true
+		}
+	}
+
+	return false
+}
+
+// deletionAsks is the op.Spec.NeedsBasis of a deletion.
+func deletionAsks(v *op.View, in any) bool {
+	h, ok := Find(v, in.(DeleteInput).ID)
+
+	return (v.Branch() != "" && SealingOf(v).On) || (ok && asksEarly(v, h.Type, h.OrgID))
 }
 
 // Checked reports whether a check applies to an object. It is meant for op.Spec.NeedsBasis.

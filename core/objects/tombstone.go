@@ -136,7 +136,7 @@ var Delete = op.NewCommand(Ops, op.Spec[DeleteInput, op.Nothing]{
 	Undo:       op.Reversible("object.restore"),
 	Relief:     true,
 	Versioned:  true,
-	NeedsBasis: func(v *op.View, _ any) bool { return v.Branch() != "" && SealingOf(v).On },
+	NeedsBasis: deletionAsks,
 	Options:    []op.Option{op.TestsContent, op.AddsFindings},
 }, func(tx *op.Tx, in DeleteInput) (op.Nothing, error) {
 	h, ok := findChanged(tx, in.ID)

@@ -57,6 +57,10 @@ const limits = "rate_limit"
 // the store does not evaluate.
 func interpret(v *op.View, kind string, raw op.JSON) (op.JSON, *fault.Fault) {
 	hides := kind == TypeRedaction && feature.RedactionRules.Enabled(v) && canon.Peek(raw, memberRedactions) != nil
+	if f := checkPredicate(v, kind, raw); f != nil {
+		return nil, f
+	}
+
 	if len(raw) == 0 || !controlsAccess(kind) && kind != limits && !hides {
 		return raw, nil
 	}

@@ -69,7 +69,7 @@ func mayEndWhileFrozen(tx *op.Tx, id urn.ID) bool {
 	}
 
 	actions := r.Body.When.values(attrAction)
-	isForOrg := r.denies() && !r.has(attrPaths) && !r.has(attrObjectType) && !r.has(attrStage)
+	isForOrg := r.denies() && !r.has(attrPaths) && !r.has(attrWhen) && !r.has(attrObjectType) && !r.has(attrStage)
 
 	return r.Body.WholeOrg || (isForOrg && (actions == nil || slices.Contains(actions, "lifecycle_change")))
 }

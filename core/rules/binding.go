@@ -157,6 +157,8 @@ type counts struct {
 	Protections uint64 `cbor:"7,keyasint,omitempty"`
 	// Reaching is the number of Denials and Redactions with ReachOrganization.
 	Reaching uint64 `cbor:"8,keyasint,omitempty"`
+	// OnData is the number of Denials with the condition when.
+	OnData uint64 `cbor:"9,keyasint,omitempty"`
 }
 
 var countTable = state.NewTable(state.Spec[counts]{

@@ -29,13 +29,17 @@ const (
 	// attrPaths has the paths that a request changes, and attrUnlessMemberOf scopes of which its principal is a member.
 	attrPaths          attribute = 7
 	attrUnlessMemberOf attribute = 8
-	attributes                   = 9
+	// attrWhen has a value only if the data of the request are evaluated elsewhere.
+	attrWhen   attribute = 9
+	attributes           = 10
 )
 
 // anyPath is a value of attrPaths that matches all paths.
 const anyPath = ""
 
-var attributeNames = [attributes]string{"", "action", "principal_kind", "object_type", "scope_id", "role", "stage", "paths", "unless_member_of"}
+var attributeNames = [attributes]string{
+	"", "action", "principal_kind", "object_type", "scope_id", "role", "stage", "paths", "unless_member_of", "when",
+}
 
 // ConditionNames returns the names of the conditions of an access rule.
 func ConditionNames() []string { return slices.Clone(attributeNames[1:]) }
@@ -65,6 +69,8 @@ func (c *condition) holds(f *facts) bool {
 		})
 	case attrUnlessMemberOf:
 		return !c.hasAny(f)
+	case attrWhen:
+		return f[attrWhen] != nil
 	default:
 		return c.hasAny(f)
 	}
@@ -141,6 +147,8 @@ func parse(raw []byte, level uint64) (conditions, *fault.Fault) {
 		names = attributeNames[1:attrStage]
 	} else if !feature.PathConditions.EnabledAt(level) {
 		names = attributeNames[1:attrPaths]
+	} else if !feature.DataRules.EnabledAt(level) {
+		names = attributeNames[1:attrWhen]
 	}
 
 	var cs conditions
@@ -157,10 +165,14 @@ func parse(raw []byte, level uint64) (conditions, *fault.Fault) {
 	}
 
 	slices.SortFunc(cs, func(a, b condition) int { return cmp.Compare(a.Attribute, b.Attribute) })
-	return cs, cs.checkPaths()
+	return cs, cmp.Or(cs.checkWhen(), cs.checkPaths())
 }
 
 func (a attribute) values(v canon.Value, at string, level uint64) ([]string, *fault.Fault) {
+	if a == attrWhen {
+		return whenValue(v)
+	}
+
 	elems, list := elements(v), v.Kind == canon.Array
 	if a == attrUnlessMemberOf && list {
 		return nil, invalidCondition(at, "must be one scope ID")

@@ -1,6 +1,8 @@
 package rules
 
 import (
+	"cmp"
+
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/feature"
@@ -17,20 +19,21 @@ type CreateInput struct {
 	Type        string   `json:"rule_type" op:"required,enum=access|sharing|visibility|ownership|constraint|redaction|retention|rate_limit|quota|feature_flag" doc:"the type, which can't be changed later; the first five types control access in the same way, redaction hides fields, retention removes old objects, and quota limits their number; feature_flag has no effect, see setting.set for flags"`
 	Effect      string   `json:"effect" op:"required,enum=allow|deny" doc:"deny restricts access; allow grants none and only appears in evaluations; redaction, retention and quota rules ignore it"`
 	Priority    int64    `json:"priority,omitempty" op:"min=-1000000,max=1000000" doc:"the position in lists and reports, highest first"`
-	Conditions  op.JSON  `json:"conditions,omitempty" op:"compared=object_type,scopes=scope_id|unless_member_of,max=16KiB" doc:"for access rules, any of action, principal_kind, object_type, scope_id, role and stage, each with a string or a list of alternatives. All conditions must match; without conditions the rule always matches. With paths, a list of up to 64 such as data.status or data.lines.price, it matches only a create that sets one and an update that changes one. With unless_member_of, a scope, it does not match its accepted members other than guests. For redaction: redactions, which maps paths such as data.ssn to {strategy, replacement, mask_char, visible_chars}, and any of object_type, principal_kind and role. For retention: retention, which is {action, after_days} with the action cool, delete or purge, and optionally object_type, in which weir.file selects files. For quota: object_type, and quota, which is {max_count}"`
+	Conditions  op.JSON  `json:"conditions,omitempty" op:"compared=object_type,scopes=scope_id|unless_member_of,max=16KiB" doc:"for access rules, any of action, principal_kind, object_type, scope_id, role and stage, each with a string or a list of alternatives. All conditions must match; without conditions the rule always matches. With paths, a list of up to 64 such as data.status or data.lines.price, it matches only a create that sets one and an update that changes one. With when, a filter such as old.data.status = 'paid' that can compare two paths and knows old., me and first_owner_id, it denies only a create, update, delete or restore whose data match; this needs a rule of the cluster or of an organization. With unless_member_of, a scope, it does not match its accepted members other than guests. For redaction: redactions, which maps paths such as data.ssn to {strategy, replacement, mask_char, visible_chars}, and any of object_type, principal_kind and role. For retention: retention, which is {action, after_days} with the action cool, delete or purge, and optionally object_type, in which weir.file selects files. For quota: object_type, and quota, which is {max_count}"`
 	ScopeID     urn.ID   `json:"scope_id,omitempty" op:"id=scp|org" doc:"restrict the rule to this scope and those below it, whose administrators can then create and change it"`
 	ObjectID    urn.ID   `json:"object_id,omitempty" op:"id=obj" doc:"restrict the rule to this object, whose owner can then create and change it"`
 	Effects     *bool    `json:"effects,omitempty" op:"schema=2,since=12" doc:"false limits the rule to the calls whose own action it names, so that a rule against update or delete allows rollbacks; true if absent"`
 	Reach       string   `json:"reach,omitempty" op:"enum=scope|organization,schema=3,since=13" doc:"organization makes a rule that is bound to an organization cover all of its objects and scopes, by every way of access, owners included; scope, the default, covers only access through the organization itself"`
 	Targets     []Target `json:"targets,omitempty" op:"max=100,schema=3,since=13" doc:"the targets to bind the rule to, as with rule.bind; if one fails, no rule is created"`
 	ModelKey    string   `json:"model_key,omitempty" op:"max=400,schema=4,since=13" doc:"a unique key in the model of an application, such as crm/contact/hide-mobile; only for rules of the cluster"`
+	Message     string   `json:"message,omitempty" op:"max=500,schema=5,since=13" doc:"the text that a denial by the rule shows to the caller"`
 	op.Strictness
 }
 
 // Create creates a rule. It has no effect until it is bound to a target.
 var Create = op.NewCommand(Ops, op.Spec[CreateInput, Rule]{
 	Name:    "create",
-	Schema:  4,
+	Schema:  5,
 	Summary: "Create a rule, and bind it to its targets.",
 	Doc: "A rule has no effect until it is bound to a target. " +
 		"Without scope_id or object_id, the rule belongs to the cluster and requires the permission cluster.admin.",
@@ -87,7 +90,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Rule]{
 		MayCoverFiles: in.Type == TypeRetention && feature.FileRetention.Enabled(tx),
 	}
 
-	if f := r.Body.setReach(r, in.Reach); f != nil {
+	if f := cmp.Or(r.Body.setReach(r, in.Reach), r.Body.setMessage(r.Type, in.Message), content.checkOnData(r)); f != nil {
 		return Rule{}, f
 	}
 

@@ -21,6 +21,8 @@ type Placement struct {
 	WholeOrg, CallsOnly bool
 	// ByType reports the condition object_type, ByScope the condition role or scope_id, ByStage stage and ByPaths paths.
 	ByType, ByScope, ByStage, ByPaths bool
+	// ByData reports the condition when.
+	ByData bool
 	// ByRole reports that ByScope is set for the condition role.
 	ByRole bool
 	// OnlyBelow reports that the condition scope_id omits the organization of a rule with WholeOrg.
@@ -32,7 +34,7 @@ func (r *row) placement(v state.View, t target) Placement {
 	p := Placement{
 		TargetType: t.kind, IsSecret: t == target{TargetObjectType, "secret"}, CallsOnly: r.Body.CallsOnly,
 		ByType: r.has(attrObjectType), ByScope: r.has(attrRole) || r.has(attrScopeID),
-		ByStage: r.has(attrStage), ByPaths: r.has(attrPaths), ByRole: r.has(attrRole),
+		ByStage: r.has(attrStage), ByPaths: r.has(attrPaths), ByRole: r.has(attrRole), ByData: r.has(attrWhen),
 	}
 
 	if t.kind == TargetScope {
@@ -84,7 +86,7 @@ func (a Action) Coverage(p Placement) Coverage {
 
 // DeniesCaller reports whether a rule can deny the action whatever its call is about.
 func (a Action) DeniesCaller(p Placement) bool {
-	if a.Anonymous || p.ByType || p.ByScope || p.ByStage || p.ByPaths {
+	if a.Anonymous || p.ByType || p.ByScope || p.ByStage || p.ByPaths || p.ByData {
 		return false
 	}
 
@@ -99,6 +101,10 @@ func (a Action) Denies(p Placement, on Subject) bool {
 
 	if p.ByPaths {
 		on &= pathSubjects[a.Name]
+	}
+
+	if p.ByData {
+		return a.deniesByData(p, on)
 	}
 
 	switch p.TargetType {
@@ -128,6 +134,20 @@ func (a Action) Denies(p Placement, on Subject) bool {
 	return on != 0
 }
 
+// deniesByData is Denies for a rule with when, which covers each way of access to an object.
+func (a Action) deniesByData(p Placement, on Subject) bool {
+	if !IsDataAction(a.Name) || p.TargetType == TargetConnector || p.IsSecret {
+		return false
+	}
+
+	hasNewObjects := p.ScopeKind == tenancy.KindOrg || p.ScopeKind == tenancy.KindEnvironment
+	if p.TargetType == TargetObject || (p.TargetType == TargetScope && !hasNewObjects) {
+		on &^= OnNewObject
+	}
+
+	return on&Objects != 0
+}
+
 // pathSubjects are the subjects whose content the condition paths can match, by action.
 var pathSubjects = map[string]Subject{"create": OnNewObject | OnObject, "update": OnObject}
 
@@ -155,7 +175,7 @@ func (a Action) subjectsOfScope(p Placement) Subject {
 // StopsAtOrg reports whether a rule that is bound to an organization leaves out owners or the scopes below when it
 // denies the action.
 func (a Action) StopsAtOrg(p Placement) bool {
-	if p.ScopeKind != tenancy.KindOrg || p.WholeOrg || p.ByPaths || a.InOrg {
+	if p.ScopeKind != tenancy.KindOrg || p.WholeOrg || p.ByPaths || p.ByData || a.InOrg {
 		return false
 	}
 

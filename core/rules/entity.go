@@ -25,6 +25,7 @@ type ruleContent struct {
 	CallsOnly  bool    `json:"calls_only,omitempty"`
 	WholeOrg   bool    `json:"whole_org,omitempty"`
 	ModelKey   string  `json:"model_key,omitempty"`
+	Message    string  `json:"message,omitempty"`
 }
 
 func knownRule(_ state.View, r *row) op.EntityState {
@@ -32,7 +33,7 @@ func knownRule(_ state.View, r *row) op.EntityState {
 		ScopeID: r.ScopeID, Version: r.Changes, Ended: r.Lifecycle == Archived, State: r.shown(),
 		Content: ruleContent{
 			r.Body.Effect, r.Body.Priority, r.Body.conditions(), r.Lifecycle,
-			len(r.Body.Hide) > 0, r.Body.Quota != nil, r.Body.CallsOnly, r.Body.WholeOrg, r.ModelKey,
+			len(r.Body.Hide) > 0, r.Body.Quota != nil, r.Body.CallsOnly, r.Body.WholeOrg, r.ModelKey, r.Body.Message,
 		},
 	}
 }

@@ -30,4 +30,10 @@ var _ = personal.Declare(Ops, versions, personal.Rows[version]{
 	Late:      true,
 })
 
-func (b *body) clearConditions() { b.When, b.Other, b.Hide, b.Quota = nil, nil, nil, nil }
+func (b *body) clearConditions() {
+	b.When = nil
+	b.Other = nil
+	b.Hide = nil
+	b.Quota = nil
+	b.Message = ""
+}

@@ -29,24 +29,27 @@ type Situation struct {
 	// On is the subject of the request. With InOrg, the rules that are bound to Org and name an action apply too.
 	On    Subject
 	InOrg bool
+	// OnData are the rules with when whose other conditions match.
+	OnData []urn.ID
 	// IsMember is as in Denials.
 	IsMember func(scope urn.ID) bool
 }
 
 // Judged is the evaluation of one rule for a request.
 type Judged struct {
-	RuleID       urn.ID    `json:"rule_id" doc:"the rule ID"`
-	Name         string    `json:"name" doc:"the name of the rule"`
-	Type         string    `json:"rule_type" doc:"the type of the rule"`
-	Version      uint64    `json:"version" doc:"the current version of the rule"`
-	Effect       string    `json:"effect" doc:"allow or deny"`
-	Priority     int64     `json:"priority" doc:"the priority of the rule"`
-	TargetType   string    `json:"target_type" doc:"the type of the target that the rule is bound to"`
-	TargetID     string    `json:"target_id" doc:"the ID of that target"`
-	Matched      bool      `json:"matched" doc:"whether all conditions match, and the rule can deny the request from its target"`
-	Conditions   []Compare `json:"conditions" doc:"the result of each condition"`
-	Reason       string    `json:"reason" doc:"the result as text"`
-	ThroughScope bool      `json:"through_scope,omitempty" doc:"true if the rule matches only the access through a scope, so that other ways remain"`
+	RuleID        urn.ID    `json:"rule_id" doc:"the rule ID"`
+	Name          string    `json:"name" doc:"the name of the rule"`
+	Type          string    `json:"rule_type" doc:"the type of the rule"`
+	Version       uint64    `json:"version" doc:"the current version of the rule"`
+	Effect        string    `json:"effect" doc:"allow or deny"`
+	Priority      int64     `json:"priority" doc:"the priority of the rule"`
+	TargetType    string    `json:"target_type" doc:"the type of the target that the rule is bound to"`
+	TargetID      string    `json:"target_id" doc:"the ID of that target"`
+	Matched       bool      `json:"matched" doc:"whether all conditions match, and the rule can deny the request from its target"`
+	Conditions    []Compare `json:"conditions" doc:"the result of each condition"`
+	Reason        string    `json:"reason" doc:"the result as text"`
+	ThroughScope  bool      `json:"through_scope,omitempty" doc:"true if the rule matches only the access through a scope, so that other ways remain"`
+	DependsOnData bool      `json:"depends_on_data,omitempty" doc:"true if the other conditions match, so that the condition when decides at the time of the write"`
 }
 
 // Compare is the result of one condition.
@@ -91,7 +94,7 @@ func EvaluateAll(v *op.View, r Request, s Situation) []Judged {
 			if len(s.Scopes) > 0 {
 				found.add(list, org, places[1:], enforcedOn(OnObject|OnScope|OnSecret|OnEnv))
 			}
-		case rule.has(attrPaths):
+		case rule.has(attrPaths), rule.has(attrWhen):
 			found.add(list, org, inOrg, enforcedOn(AnySubject))
 		case s.InOrg && rule.has(attrAction) && !rule.Body.CallsOnly:
 			found.add(list, org, inOrg, func(*row, target) bool { return true })
@@ -103,6 +106,7 @@ func EvaluateAll(v *op.View, r Request, s Situation) []Judged {
 		found.add(b.rules(t), t, places[i+1:i+2], enforcedOn(AnySubject))
 	}
 
+	found.addOnData(v, s.OnData)
 	slices.SortFunc(found.all, func(a, b candidate) int { return compareRules(a.row, b.row) })
 	return slicesx.Map(found.all, func(c candidate) Judged { return c.shown() })
 }
@@ -132,6 +136,8 @@ type candidate struct {
 	matched bool
 	// exemption is the reason why the rule does not match although its conditions do.
 	exemption string
+	// onData reports that the rule is in Situation.OnData.
+	onData bool
 }
 
 type candidates struct {
@@ -173,6 +179,18 @@ func (cs *candidates) add(list []*row, t target, places []place, enforces enforc
 	}
 }
 
+// addOnData marks some rules as depending on data. One that is not bound to a way of the request has no target.
+func (cs *candidates) addOnData(v *op.View, ids []urn.ID) {
+	for _, id := range ids {
+		known := slices.IndexFunc(cs.all, func(x candidate) bool { return x.row.ID == id })
+		if known >= 0 {
+			cs.all[known].onData = true
+		} else if r, ok := find(v, id); ok {
+			cs.all = append(cs.all, candidate{row: r, onData: true})
+		}
+	}
+}
+
 // exemption returns the reason why a rule whose conditions hold does not apply, or "".
 func (cs *candidates) exemption(r *row, t target, enforces enforcement) string {
 	if cs.isEffect && r.Body.CallsOnly {
@@ -186,11 +204,13 @@ func (cs *candidates) exemption(r *row, t target, enforces enforcement) string {
 	return ""
 }
 
+const allMatch = "all conditions match"
+
 func (c *candidate) shown() Judged {
 	j := Judged{
 		RuleID: c.row.ID, Name: c.row.Name, Type: c.row.Type, Version: c.row.Version, Effect: c.row.Body.Effect,
 		Priority: c.row.Body.Priority, TargetType: c.to.kind, TargetID: c.to.id, Matched: c.matched,
-		Conditions: []Compare{}, Reason: "all conditions match", ThroughScope: c.matched && c.throughScope,
+		Conditions: []Compare{}, Reason: allMatch, ThroughScope: c.matched && c.throughScope,
 	}
 	if len(c.row.Body.When) == 0 {
 		j.Reason = "the rule has no conditions and always matches"
@@ -201,6 +221,9 @@ func (c *candidate) shown() Judged {
 		x := Compare{attributeNames[when.Attribute], when.holds(&c.facts), when.AnyOf, actual}
 		switch {
 		case x.Matched:
+		case when.Attribute == attrWhen && j.Reason != allMatch: // an earlier condition is the reason
+		case when.Attribute == attrWhen:
+			j.Reason = "the rule does not apply to the data of this request"
 		case when.Attribute == attrUnlessMemberOf:
 			j.Reason = "the principal is a member of the scope in unless_member_of"
 		case when.Attribute == attrPaths && len(actual) == 0:
@@ -214,6 +237,11 @@ func (c *candidate) shown() Judged {
 	}
 
 	j.Reason = cmp.Or(c.exemption, j.Reason)
+	if c.onData {
+		j.DependsOnData = true
+		j.Reason = "depends on data: the rule denies the request if its condition when holds for the write"
+	}
+
 	return j
 }
 
@@ -234,5 +262,10 @@ func Verdict(judged []Judged) (verdict, summary string) {
 	if allowing > 0 {
 		return Allow, fmt.Sprintf("allowed by %d rules", allowing)
 	}
+
+	if slices.ContainsFunc(judged, func(j Judged) bool { return j.DependsOnData }) {
+		return VerdictNone, "no rule matches so far, but the result depends on the data of the write"
+	}
+
 	return VerdictNone, "no rule matches"
 }

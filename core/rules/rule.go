@@ -86,6 +86,8 @@ type body struct {
 	CallsOnly bool `cbor:"7,keyasint,omitempty"`
 	// WholeOrg is ReachOrganization.
 	WholeOrg bool `cbor:"8,keyasint,omitempty"`
+	// Message is shown with a denial.
+	Message string `cbor:"9,keyasint,omitempty"`
 }
 
 func (b *body) conditions() op.JSON {
@@ -118,7 +120,7 @@ func (b *body) setEffects(kind string, effects *bool) *fault.Fault {
 func (b *body) equal(c *body) bool {
 	return b.Effect == c.Effect && b.Priority == c.Priority && string(b.conditions()) == string(c.conditions()) &&
 		len(b.Hide) == len(c.Hide) && (b.Quota == nil) == (c.Quota == nil) && b.CallsOnly == c.CallsOnly &&
-		b.WholeOrg == c.WholeOrg
+		b.WholeOrg == c.WholeOrg && b.Message == c.Message
 }
 
 // version is one immutable version of a rule.
@@ -205,6 +207,12 @@ func (r *row) put(tx *op.Tx, before *row) error {
 		if r.protects() {
 			t.Protections++
 		}
+		if before.isOnData() {
+			t.OnData--
+		}
+		if r.isOnData() {
+			t.OnData++
+		}
 		if before.hides() {
 			t.Redactions--
 		}
@@ -254,6 +262,7 @@ type Rule struct {
 	Conditions  op.JSON    `json:"conditions" doc:"the conditions under which the rule matches; without conditions it always matches"`
 	Effects     *bool      `json:"effects,omitempty" doc:"for a rule that controls access, whether its actions also apply to other calls with that effect, such as rollbacks; absent below feature level 12"`
 	Reach       string     `json:"reach,omitempty" doc:"organization if the rule covers all objects and scopes of the organization that it is bound to; otherwise absent"`
+	Message     string     `json:"message,omitempty" doc:"the text that a denial by the rule shows; absent if it has none"`
 	ScopeID     *urn.ID    `json:"scope_id" doc:"the scope that the rule is restricted to; null if none"`
 	ObjectID    *urn.ID    `json:"object_id" doc:"the object that the rule is restricted to; null if none"`
 	Lifecycle   string     `json:"lifecycle" doc:"active or archived"`
@@ -292,7 +301,7 @@ func (r *row) shown() Rule {
 		ID: r.ID, Name: r.Name, Description: r.Description, Type: r.Type, Effect: r.Body.Effect, Priority: r.Body.Priority,
 		Conditions: r.Body.conditions(), ScopeID: optional.Of(r.ScopeID), ObjectID: optional.Of(r.ObjectID), Lifecycle: r.Lifecycle,
 		Version: r.Version, CreatedAt: r.CreatedAt, CreatedBy: r.CreatedBy, UpdatedAt: r.UpdatedAt, EntryID: r.EntryID, Effects: r.Body.optedOut(),
-		Reach: r.Body.reach(), ModelKey: r.ModelKey,
+		Reach: r.Body.reach(), ModelKey: r.ModelKey, Message: r.Body.Message,
 	}
 }
 

@@ -61,13 +61,13 @@ func FindStored(v state.View, id urn.ID) (*Stored, bool) {
 	return r.stored(), true
 }
 
-// WithPaths returns the active rules that hide or protect paths, that the caller may read, and that can apply to a
+// WithPaths returns the active rules that hide or examine paths, that the caller may read, and that can apply to a
 // type. For an organization, these are bound to the type, to the organization or to a scope below it. For the cluster,
 // whose administrators see all rules, they can have any target.
 func WithPaths(v *op.View, typ string, org urn.ID) (all []*Stored) {
 	seen := map[urn.ID]bool{}
 	add := func(r *row) {
-		if (r.hides() || r.protects()) && !seen[r.ID] && r.readable(v) {
+		if (r.hides() || r.protects() || r.isOnData()) && !seen[r.ID] && r.readable(v) {
 			seen[r.ID] = true
 			all = append(all, r.stored())
 		}

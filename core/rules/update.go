@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/urn"
@@ -12,7 +13,7 @@ import (
 // UpdateInput contains the changes to a rule; absent fields are unchanged.
 type UpdateInput struct {
 	ID         urn.ID  `json:"id" op:"path,id=rul" doc:"the rule ID"`
-	Conditions op.JSON `json:"conditions,omitempty" op:"compared=object_type,scopes=scope_id|unless_member_of,max=16KiB" doc:"the complete new conditions; an empty object always matches"`
+	Conditions op.JSON `json:"conditions,omitempty" op:"compared=object_type,scopes=scope_id|unless_member_of,max=16KiB" doc:"the complete new conditions; an empty object always matches. The condition when stays unless you set it, or remove it with null"`
 	Effect     string  `json:"effect,omitempty" op:"enum=allow|deny" doc:"allow or deny"`
 	Priority   *int64  `json:"priority,omitempty" op:"min=-1000000,max=1000000" doc:"the position in lists and reports, highest first"`
 	Effects    *bool   `json:"effects,omitempty" op:"schema=2,since=12" doc:"false limits the rule to the calls whose own action it names, so that a rule against update or delete allows rollbacks"`
@@ -21,13 +22,14 @@ type UpdateInput struct {
 	Version    uint64  `json:"version,omitempty" op:"min=1" doc:"the expected current version; the request fails if it has changed"`
 
 	ModelKey op.Patch[string] `json:"model_key,omitzero" op:"max=400,schema=4,since=13" doc:"a unique key in the model of an application, only for rules of the cluster; null or an empty text removes it. It can also be changed while the rule is archived"`
+	Message  op.Patch[string] `json:"message,omitzero" op:"max=500,schema=5,since=13" doc:"the text that a denial by the rule shows to the caller; null or an empty text removes it"`
 	op.Strictness
 }
 
 // Update adds a new version of a rule, which takes effect immediately.
 var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Rule]{
 	Name:    "update",
-	Schema:  4,
+	Schema:  5,
 	Summary: "Update a rule by adding a new version.",
 	Route:   "PATCH /v1/rules/{id}",
 	Access:  op.Anyone("rule_change"),
@@ -92,7 +94,7 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Rule]{
 
 func (in *UpdateInput) namesOnlyKey() bool {
 	namesContent := len(in.Conditions) > 0 || in.Effect != "" || in.Priority != nil || in.Effects != nil || in.Reach != ""
-	return in.ModelKey.Given && !namesContent
+	return in.ModelKey.Given && !namesContent && !in.Message.Given
 }
 
 // over returns the content of the rule after the update.
@@ -107,13 +109,20 @@ func (in *UpdateInput) over(r *row, level uint64) (body, *fault.Fault) {
 	if len(in.Conditions) > 0 {
 		conditions = in.Conditions
 	}
+
+	if controlsAccess(r.Type) && feature.DataRules.EnabledAt(level) {
+		conditions = r.Body.keepWhen(conditions)
+	}
+
 	content, f := compose(r.Type, effect, priority, conditions, level)
 	if f != nil {
 		return content, f
 	}
 	content.CallsOnly = r.Body.CallsOnly
 	content.WholeOrg = r.Body.WholeOrg
-	f = cmp.Or(content.setEffects(r.Type, in.Effects), content.setReach(r, in.Reach))
+	f = cmp.Or(content.setEffects(r.Type, in.Effects), content.setReach(r, in.Reach),
+		content.setMessage(r.Type, in.Message.Or(r.Body.Message)), content.checkOnData(r))
+
 	return content, f
 }
 

@@ -27,6 +27,7 @@ type Version struct {
 	Conditions op.JSON    `json:"conditions" doc:"the conditions under which the rule matches"`
 	Effects    *bool      `json:"effects,omitempty" doc:"false if the version applies only to the calls whose own action it names; absent otherwise"`
 	Reach      string     `json:"reach,omitempty" doc:"organization if the version covers all of the organization; absent otherwise"`
+	Message    string     `json:"message,omitempty" doc:"the text that a denial shows; absent if the version has none"`
 	CreatedAt  state.Time `json:"created_at" doc:"when the version was created"`
 	CreatedBy  urn.ID     `json:"created_by" doc:"the principal that created the version"`
 	Reason     string     `json:"change_reason" doc:"the reason that the principal stated"`
@@ -67,7 +68,7 @@ var Versions = op.NewQuery(Ops, op.Spec[VersionsInput, op.Page[Version]]{
 	show := func(x *version) (Version, bool) {
 		return Version{
 			ID: x.ID, RuleID: x.RuleID, Number: x.Number, Effect: x.Body.Effect, Priority: x.Body.Priority,
-			Conditions: x.Body.conditions(), Effects: x.Body.optedOut(),
+			Conditions: x.Body.conditions(), Effects: x.Body.optedOut(), Message: x.Body.Message,
 			Reach: x.Body.reach(), CreatedAt: x.CreatedAt, CreatedBy: x.CreatedBy, Reason: x.Reason,
 		}, true
 	}

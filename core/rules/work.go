@@ -22,6 +22,7 @@ func CheckWithinBudget(tx *op.Tx, check func() *fault.Fault) (f *fault.Fault) {
 // work returns the price of reading the rule.
 func (r *row) work() int {
 	units := state.RecordWork + len(r.Body.Other)*state.ByteWork/8 + len(r.Body.Hide)*4*state.StepWork
+	units += len(r.Body.predicate()) * state.ByteWork / 8
 	for _, c := range r.Body.When {
 		units += len(c.AnyOf) * state.StepWork
 	}

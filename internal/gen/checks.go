@@ -44,7 +44,7 @@ var changeRows = []changeRow{
 	{change.Undo, change.Update, "an editor rolls back its own request, or an edit of its agent", true},
 	{change.Undo, change.Delete, "an editor rolls back its own or its agent's upload of a file", true},
 	{change.Cleanup, change.Delete, "`offer.decline`, retention rules, erasures", true},
-	{change.Cleanup, change.Transfer, "`offer.decline`, if a rule denies the previous owner to delete the object", false},
+	{change.Cleanup, change.Transfer, "`offer.decline`, if a rule can deny the previous owner the deletion", false},
 	{change.Cleanup, change.Purge, "`object.purge`, retention rules, erasures", true},
 	{change.Cascade, change.Delete, "the deletion of the target of a reference", false},
 	{change.Cascade, change.Restore, "the rollback of that deletion", false},

@@ -79,7 +79,12 @@ func (a applier) ruleSteps(c *Change) (steps []step) {
 	}
 
 	if changes["conditions"] != nil {
-		changes["conditions"] = withScopes(asObject(changes["conditions"]), a.scopeIDs)
+		conditions := withScopes(asObject(changes["conditions"]), a.scopeIDs)
+		if asObject(c.from["conditions"])["when"] != nil && conditions["when"] == nil { // an update would keep it
+			conditions["when"] = nil
+		}
+
+		changes["conditions"] = conditions
 	}
 
 	if len(changes) > 0 {

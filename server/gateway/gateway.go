@@ -154,12 +154,14 @@ func (g *Gateway) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
 	if err == nil {
 		return reply, nil
 	}
+
 	err = withoutEngineError(err)
 	if f, ok := fault.Of(err); ok {
-		if readable := f.Unseal(g.sealer.unseal).Explained(); readable != f {
+		if readable := g.withRuleMessage(f.Unseal(g.sealer.unseal).Explained()); readable != f {
 			err = readable
 		}
 	}
+
 	if isAuthFailure(err) && !isInbound(g.config.Catalog, call) {
 		if o, ok := g.config.Catalog.Lookup(call.Op); ok && isVisitor(call, o) { // it has guessed no secret
 			call.Budgets = nil // the response is the same as from every other route

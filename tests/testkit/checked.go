@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/core/access"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
@@ -94,12 +95,16 @@ func (w *checkedEngine) compute(question any, v state.View, at state.Time) any {
 	if q, ok := question.(access.ReadableKey); ok {
 		return q.Find(v, at)
 	}
+	if q, ok := question.(objects.RuleWhen); ok {
+		return q.Parse(v)
+	}
 	if q, ok := question.(setting.FlagsKey); ok {
 		return q.Find(v)
 	}
 	if q, ok := question.(tuple.DepartureKey); ok {
 		return q.Last(v, at)
 	}
+
 	r, ok := reflect.ValueOf(question).Convert(reflect.TypeFor[op.Request]()).Interface().(op.Request)
 	if !ok {
 		w.tb.Errorf("the cache has a result for the unknown key %+v", question)

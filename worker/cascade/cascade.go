@@ -34,7 +34,15 @@ func Step(ctx context.Context, store runner.Store, after urn.ID) (urn.ID, error)
 		return "", err
 	}
 	err = steps.Do(ctx, store, func() error {
-		_, err := references.Step.Call(ctx, op.CausedBy(store.System(), tenant), references.StepInput{TenantID: tenant})
+		in, err := runner.Plan(ctx, store, func(v *op.View) (references.StepInput, error) {
+			return references.PlanStep(v, tenant), nil
+		})
+		if err != nil {
+			return err
+		}
+
+		_, err = references.Step.Call(ctx, op.CausedBy(store.System(), tenant), in)
+
 		return err
 	})
 	if err != nil {

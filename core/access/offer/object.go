@@ -1,6 +1,7 @@
 package offer
 
 import (
+	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
@@ -45,7 +46,7 @@ var _ = op.Declare(Ops, consent.Source{
 	},
 	Decline: func(tx *op.Tx, o consent.Offer) error {
 		h, _ := objects.Find(tx, o.ID)
-		previous := h.ReturnsTo(tx.View())
+		previous := access.ReturnsTo(tx.View(), h)
 		switch {
 		case previous == "":
 			h.Delete(tx, "declined")

@@ -33,12 +33,13 @@ func (in *WhoInput) validate() *fault.Fault {
 
 // Reader is a principal that can read an object.
 type Reader struct {
-	PrincipalID urn.ID      `json:"principal_id" doc:"the principal; for public access, the same as audience"`
-	Audience    string      `json:"audience,omitempty" doc:"all users or anyone, if the item stands for the public of a scope instead of a principal"`
-	Level       op.Level    `json:"level" doc:"its level on the object: read, write, admin or owner; the highest one of a period"`
-	From        state.Time  `json:"from,omitzero" doc:"when the access began, or the start of the period; only with since or until"`
-	Until       state.Time  `json:"until,omitzero" doc:"when the access ended; absent if it lasted until the end of the period"`
-	Why         []op.Reason `json:"why" op:"brief=via" doc:"the reasons for the access, as of its beginning"`
+	PrincipalID   urn.ID      `json:"principal_id" doc:"the principal; for public access, the same as audience"`
+	Audience      string      `json:"audience,omitempty" doc:"all users or anyone, if the item stands for the public of a scope instead of a principal"`
+	Level         op.Level    `json:"level" doc:"its level on the object: read, write, admin or owner; the highest one of a period"`
+	From          state.Time  `json:"from,omitzero" doc:"when the access began, or the start of the period; only with since or until"`
+	Until         state.Time  `json:"until,omitzero" doc:"when the access ended; absent if it lasted until the end of the period"`
+	Why           []op.Reason `json:"why" op:"brief=via" doc:"the reasons for the access, as of its beginning"`
+	DependsOnData bool        `json:"depends_on_data,omitempty" doc:"true if a rule with the condition when can deny its updates or deletions; absent with since or until"`
 }
 
 // TableColumns implements op.Listed.
@@ -136,10 +137,24 @@ func (in *WhoInput) readers(v *op.View, start path) op.Page[Reader] {
 		d, ok := c.decide(v, r)
 		reader := newReader(c.principal)
 		reader.Level, reader.Why = d.Level, d.Why
+		reader.DependsOnData = ok && writesDependOnData(v, r, c.principal, d.Level)
+
 		return page.Add(reader, ok, p.cursor())
 	}
 	search.after(start)
 	return page.Page()
+}
+
+// writesDependOnData reports whether a rule with when can deny a principal a change that its level allows.
+func writesDependOnData(v *op.View, r op.Request, principal urn.ID, level op.Level) bool {
+	depends := func(action string, need op.Level) bool {
+		r.Principal = principal
+		r.Action = action
+
+		return level >= need && access.DependsOnData(v.View, r, nil)
+	}
+
+	return depends("update", op.Write) || depends("delete", op.Admin)
 }
 
 // decide decides the request for the candidate. It returns true if the request is allowed and the way

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"iter"
 
+	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/environments"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/feature"
@@ -57,6 +58,10 @@ var Purge = op.NewCommand(objects.Ops, op.Spec[PurgeInput, op.Nothing]{
 	case isRetained(tx, h, tx.Time()):
 		return none, fault.New(fault.LegalHold, "a retained file would be destroyed; wait until its retain_until has passed")
 	default:
+		if err := access.CheckPurge(tx, h); err != nil {
+			return none, err
+		}
+
 		Erase(tx, h)
 	}
 	return none, nil

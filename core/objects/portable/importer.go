@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/core/objects/unique"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/registry/contract"
+	"github.com/weir-store/weir/core/rules"
 	"github.com/weir-store/weir/core/rules/quota"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
@@ -124,12 +125,16 @@ func (m *importer) itemError(index int, err error) (*op.ItemError, error) {
 	if denied, ok := errors.AsType[*op.AccessDenied](err); ok {
 		m.denial, m.denials = cmp.Or(m.denial, denied), m.denials+1
 	}
+
 	e := op.ItemErrorOf(f)
 	if e.IsVerdict() {
 		return &e, nil
 	}
+
 	question := m.tx.TextOf(m.in.Items[index].Data).Subject().Question("item-error", strconv.Itoa(index), e.Code, e.Constraint)
-	_, err = m.tx.Ask(question, func(*op.Rehearsal) ([]byte, error) { return nil, op.Refusal{Fault: f.Explained()} })
+	_, err = m.tx.Ask(question, func(r *op.Rehearsal) ([]byte, error) {
+		return nil, op.Refusal{Fault: rules.WithMessage(r.View, f.Explained())}
+	})
 	if f, ok = fault.Of(err); !ok || m.tx.Outdated {
 		return nil, err
 	}

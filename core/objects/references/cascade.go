@@ -46,6 +46,8 @@ type pending struct {
 	// cascade.Deleted has reached RetryAt.
 	Pass    uint64 `cbor:"8,keyasint,omitempty"`
 	RetryAt uint64 `cbor:"9,keyasint,omitempty"`
+	// Waits counts the steps whose verdict for the next referrer was outdated.
+	Waits uint64 `cbor:"10,keyasint,omitempty"`
 }
 
 var queue = state.TableOn(space(0xE3C4, "cascade_pending"), func(p *pending) []any {

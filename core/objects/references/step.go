@@ -28,19 +28,25 @@ const (
 
 // StepInput selects the cascades of a step.
 type StepInput struct {
-	TenantID urn.ID `json:"tenant_id" op:"required" doc:"the organization, or the owner of personal objects"`
+	TenantID urn.ID    `json:"tenant_id" op:"required" doc:"the organization, or the owner of personal objects"`
+	Verdicts []Verdict `json:"verdicts,omitempty" op:"max=256,schema=2,since=13" doc:"the results of the rules with when for the next referrers"`
 }
 
 // Step continues the oldest cascades of a tenant.
 var Step = op.NewCommand(objects.Ops, op.Spec[StepInput, op.Nothing]{
 	Name:    "cascade",
+	Schema:  2,
 	Since:   feature.ObjectReferences,
 	Summary: "Delete some objects whose references have lost their target.",
 	Access:  op.Internal("delete"),
 	Example: StepInput{TenantID: sample.Org},
 	Undo:    op.Reversible("object.restore"),
 }, func(tx *op.Tx, in StepInput) (op.Nothing, error) {
-	s := &step{tx: tx, isHeld: state.Wired[Wiring](tx).Holds(tx)}
+	s := &step{tx: tx, isHeld: state.Wired[Wiring](tx).Holds(tx), verdicts: map[urn.ID]Verdict{}}
+	for _, verdict := range in.Verdicts {
+		s.verdicts[verdict.ObjectID] = verdict
+	}
+
 	for s.hasRoom() {
 		p, ok := state.First(queue.Under(tx, string(in.TenantID)))
 		if !ok {
@@ -57,10 +63,13 @@ type step struct {
 	isHeld func(h *objects.Header) bool
 	// progressed is set once the step has examined a referrer or ended a pass.
 	progressed bool
+	// verdicts come from the input. waits is set once a referrer lacks one, which ends the step.
+	verdicts map[urn.ID]Verdict
+	waits    bool
 }
 
 func (s *step) hasRoom() bool {
-	return !s.progressed || s.tx.KeysWritten() < stepKeys && state.HasRoom(s.tx)
+	return !s.waits && (!s.progressed || (s.tx.KeysWritten() < stepKeys && state.HasRoom(s.tx)))
 }
 
 // advance examines further referrers of a target, and removes it from the queue after the last one.
@@ -74,16 +83,18 @@ func (s *step) advance(p *pending) {
 		s.progressed = true
 		return
 	}
+
 	if p.After == "" {
 		p.RetryAt = 0
 	}
+
 	if s.examine(c, p) {
 		queue.Delete(tx.Tx, p.key())
 		s.progressed = true
 		if p.RetryAt != 0 && p.Pass+1 < maxPasses {
 			c.enqueue(tx, &pending{TargetID: p.TargetID, DeletedAt: p.DeletedAt, Pass: p.Pass + 1, RetryAt: p.RetryAt})
 		}
-	} else if p.After != "" {
+	} else if p.After != "" || s.waits {
 		queue.Put(tx.Tx, p)
 	}
 	cascades.Put(tx.Tx, c)
@@ -100,15 +111,24 @@ func (s *step) examine(c *cascade, p *pending) (done bool) {
 			if !s.hasRoom() {
 				return false
 			}
-			p.After, s.progressed = r.ID, true
+
+			s.progressed = true
 			switch h, declared := r.binding(s.tx, target, contract.Cascade); {
 			case r.LinkedLate > p.Revision:
 			case len(declared) == 0 || s.stays(h) || c.ByAgent && tenancy.IsPublished(s.tx, h):
+			case s.deniedByData(p, h):
 			case !s.isRestricted(h):
 				s.delete(c, root, h)
 			case p.RetryAt == 0:
 				p.RetryAt = c.Deleted + 1
 			}
+
+			if s.waits {
+				return false
+			}
+
+			p.After = r.ID
+			p.Waits = 0
 		}
 		if len(some) < readAhead {
 			return true

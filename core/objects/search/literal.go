@@ -9,7 +9,8 @@ func (q *Query) Warning() string { return q.warning }
 // them, and warns of a value of another kind.
 func (p *parser) literal(c *condition) Value {
 	start := p.skipSpace()
-	v, path := p.value(), p.query.paths[c.path].withoutOld()
+	v := p.value()
+	path := p.query.paths[c.path].withoutOld()
 	switch name := path[0]; name {
 	case Data:
 	case "version":

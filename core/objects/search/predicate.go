@@ -128,3 +128,28 @@ func (p *parser) atOperand() bool {
 	return slices.Contains(Properties, word) || slices.Contains([]string{Data, FirstOwnerID}, word) ||
 		strings.EqualFold(word, oldName) || strings.EqualFold(word, meName)
 }
+
+// Literal is a value with which a predicate compares a path into the data.
+type Literal struct {
+	Path  Path
+	Value Value
+	// IsOrder reports that the comparison is not one for equality.
+	IsOrder bool
+}
+
+// Literals returns the values other than null and patterns that the predicate compares with the data.
+func (p *Predicate) Literals() []Literal { return p.appendLiterals(nil, &p.query.filter) }
+
+func (p *Predicate) appendLiterals(all []Literal, c *condition) []Literal {
+	for i := range c.operands {
+		all = p.appendLiterals(all, &c.operands[i])
+	}
+
+	for _, v := range c.values {
+		if path := p.query.paths[c.path].withoutOld(); c.op != like && path.InData() && v != nil {
+			all = append(all, Literal{path, v, c.op&(less|greater) != 0})
+		}
+	}
+
+	return all
+}

@@ -134,7 +134,8 @@ func FuzzPredicate(f *testing.F) {
 			return
 		}
 
-		if matches := filter.Matches(&Document{Data: []byte(data), Property: facts.New.Property}, func() {}); matches != (got == Holds) {
+		matches := filter.Matches(&Document{Data: []byte(data), Property: facts.New.Property}, func() {})
+		if matches != (got == Holds) {
 			t.Errorf("%q on %s has the outcome %d, but as a filter the result %t", when, data, got, matches)
 		}
 	})

@@ -15,7 +15,7 @@ export default async function rule(screen) {
   const { id, signal } = screen;
   const r = await screen.call("rule.get", { id, ...askForFindings(await load("rule.get")) });
   const rights = await rightsOn(id, signal);
-  const { paths, unless_member_of: exempt } = /** @type {{paths?: string[], unless_member_of?: string}} */ (controlsAccess.test(r.rule_type) ? r.conditions : {});
+  const { paths, when, unless_member_of: exempt } = /** @type {{paths?: string[], when?: string, unless_member_of?: string}} */ (controlsAccess.test(r.rule_type) ? r.conditions : {});
   return [
     screen.header(r.name, { above: h("a", { href: href("rules") }, "Rules"), below: r.description && h("bdi", {}, r.description),
       beside: [status(r.lifecycle), actions(undefined, recordCommands("rule", r, rights, r.name, /unbind/))] }),
@@ -23,6 +23,7 @@ export default async function rule(screen) {
     facts(["ID", idText(id, { full: true })], ["Model key", r.model_key && h("code", {}, r.model_key)],
       ["Effect", status(r.effect)], ["Type", r.rule_type], ["Priority", number(r.priority)], ["Scope", r.scope_id && scopes.link(r.scope_id)],
       ["Object", r.object_id && recordLink(r.object_id, "object")],
+      ["Denies when", when && h("code", {}, when)], ["Message", r.message && h("bdi", {}, r.message)],
       ["Protected fields", paths && h("code", {}, paths.join(", "))], ["Exempt", exempt && ["Members of ", scopes.link(exempt)]], ["Created", [ago(r.created_at), " by ", principals.link(r.created_by)]]),
     section("Conditions", json("Conditions", r.conditions)),
     section("Bindings", new List(signal, {

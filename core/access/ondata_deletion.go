@@ -1,0 +1,83 @@
+package access
+
+import (
+	"cmp"
+
+	"github.com/weir-store/weir/core/identity"
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/rules"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// Deletion has the rules with when that can deny a deletion which the cluster makes for the owner of an object.
+type Deletion struct {
+	object *objects.Header
+	// owners has an item for each owner that a rule applies to.
+	owners []ownerConditions
+}
+
+type ownerConditions struct {
+	writer     objects.Writer
+	conditions []objects.DataCondition
+}
+
+// DeletionOf returns the Deletion of an object; nil if no such rule applies. While the object is only offered, the
+// rules for its previous owner count too.
+func DeletionOf(v *op.View, h *objects.Header) *Deletion {
+	if !rules.AnyOnData(v.Now) {
+		return nil
+	}
+
+	owners := []urn.ID{h.OwnerID}
+	if !h.Accepted(v.Now, v.Time) {
+		owners = append(owners, cmp.Or(h.PreviousOwnerID, h.OfferedBy))
+	}
+
+	d := &Deletion{object: h}
+	for _, owner := range owners {
+		as := viewOf(v, owner)
+		j := callerEvaluator(as)
+		if found := j.dataRules(op.Request{Action: "delete", Effect: true}, h, false); found != nil {
+			d.owners = append(d.owners, ownerConditions{j.writer(as, h, found), conditionsOf(found)})
+		}
+	}
+
+	if d.owners == nil {
+		return nil
+	}
+
+	return d
+}
+
+// Question returns the digest of all that IsDenied depends on, such as the versions of the object and the rules.
+func (d *Deletion) Question(v *op.View) (q op.Question) {
+	for _, o := range d.owners {
+		next := d.object.DeletionQuestion(v.Now, o.conditions, o.writer)
+		q = op.Subject(q).Question(string(next[:]))
+	}
+
+	return q
+}
+
+// IsDenied evaluates the rules. Replicas must not call it.
+func (d *Deletion) IsDenied(v *op.View) bool {
+	for _, o := range d.owners {
+		if d.object.DeniesDeletion(v, o.conditions, o.writer) {
+			return true
+		}
+	}
+
+	return false
+}
+
+// ReturnsTo is objects.Header.ReturnsTo for a declined offer. A rule with when counts whatever the data are, so that
+// declining never fails, and tests no content.
+func ReturnsTo(v *op.View, h *objects.Header) urn.ID {
+	previous := cmp.Or(h.PreviousOwnerID, h.OfferedBy)
+	if DeletionOf(v, h) != nil && identity.IsActive(v.Now, previous) {
+		return previous
+	}
+
+	return h.ReturnsTo(v)
+}
