@@ -193,7 +193,7 @@ func (s *selection) addBranch() {
 
 // yieldDrafts yields the open drafts in the environment of the query, if it lists them.
 func (s *selection) yieldDrafts(yield func(urn.ID) bool) {
-	if !s.query.Drafts || s.reached == nil {
+	if s.query.HomeID == "" || !s.query.Drafts || s.reached == nil {
 		return
 	}
 	for d := range objects.OpenDrafts(s.view, s.query.HomeID, "") {

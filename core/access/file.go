@@ -127,7 +127,9 @@ func (s *fileSelection) Admit(_ int, row *search.Row) (search.Admission, *redact
 	return s.admit(row.Class()), s.mask
 }
 
-func (s *fileSelection) Others(bool) iter.Seq[urn.ID] { return func(func(urn.ID) bool) {} }
+func (s *fileSelection) Others() iter.Seq[urn.ID] { return func(func(urn.ID) bool) {} }
+
+func (s *fileSelection) Required(int) (iter.Seq[urn.ID], bool) { return nil, false }
 
 func (s *fileSelection) Reads(h *objects.Header) bool {
 	switch {

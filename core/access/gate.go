@@ -64,6 +64,7 @@ type gate struct {
 	distinct []*redaction.Mask
 	// overlaps is computed when a mask depends on it.
 	overlaps *overlaps
+	effects  tupleEffects
 }
 
 // maskClass is all that the mask of an object without rules of its own depends on.
@@ -116,7 +117,7 @@ func (g *gate) Plain(source int, class search.Value) bool {
 	flags, org, _ := parseClass(class)
 	g.enter(source, org)
 	switch {
-	case !g.readable, g.needsObject(flags):
+	case !g.readable, g.needsObject(flags), !g.tuplesArePlain(class):
 		return false
 	case !g.open:
 		return true
@@ -135,14 +136,15 @@ func (g *gate) Admit(source int, row *search.Row) (search.Admission, *redaction.
 	flags, org, giver := parseClass(row.Class())
 	g.enter(source, org)
 	owns, deleted := string(row.Owner()) == string(g.query.Principal), flags&classDeleted != 0
+	byTuples := g.admitByTuples(row)
 	switch {
-	case !g.open, g.query.Owned && !owns:
+	case !g.open, g.query.Owned && !owns, byTuples == search.Skip:
 		return search.Skip, nil
 	case source < g.owned && g.ignoresOwnership(flags, giver):
 		return search.Skip, nil
 	case deleted && (source >= g.owned || g.deleted == search.Skip):
 		return search.Skip, nil
-	case g.needsObject(flags), deleted && g.deleted == search.Single:
+	case g.needsObject(flags), byTuples == search.Single, deleted && g.deleted == search.Single:
 		return search.Single, nil
 	case g.redactions == nil:
 		return search.Cached, nil

@@ -28,7 +28,8 @@ type overlaps struct {
 	// shared has the objects that are in several sources, and setOf the sets of these by serial.
 	shared search.IDSet
 	setOf  map[uint64]int
-	// unknown has the objects with a tuple or a later change. With allUnknown, there were too many objects to look at.
+	// unknown has the shared objects with a tuple, which may not count, and those with a later change.
+	// With allUnknown, there were too many objects to look at.
 	unknown    search.IDSet
 	allUnknown bool
 }
@@ -68,15 +69,7 @@ func (o *overlaps) ways(number int) (all []op.Reason) {
 // of a query does not depend on hidden values.
 func (g *gate) findOverlaps() *overlaps {
 	o := &overlaps{sets: []sourceSet{{}}, numbers: map[sourceSet]int{}, setOf: map[uint64]int{}}
-	whole := g.unrestricted()
-	for _, offered := range []bool{false, true} {
-		for id := range whole.Others(offered) {
-			if b, ok := id.Bytes(); ok {
-				o.unknown.Add(b)
-			}
-		}
-	}
-	all := g.membersOf(whole, o)
+	all := g.membersOf(g.unrestricted(), o)
 	if o.allUnknown || len(all) < 2 {
 		return o
 	}
@@ -101,6 +94,10 @@ func (o *overlaps) addSource(m members) {
 	last, next := sourceSet{}, 0
 	for id := range m.ids {
 		if !o.shared.Has(id) {
+			continue
+		}
+		if m.grant.tuples != nil {
+			o.unknown.Add(id)
 			continue
 		}
 		if set := (sourceSet{o.setOf[id.Serial()], m.grant}); set != last {

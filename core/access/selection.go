@@ -7,14 +7,12 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/access/consent"
-	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/search"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
-	"github.com/weir-store/weir/core/tenancy/tuple"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
 )
@@ -35,8 +33,6 @@ type selection struct {
 	publicOrg urn.ID
 	// grants are the origins of the sources.
 	grants []grant
-	// hasOfferedTuples reports that Others has passed over an offered tuple.
-	hasOfferedTuples bool
 }
 
 // grant is the type of the objects of a source, their home, and the ways in which the principal reads them.
@@ -44,6 +40,8 @@ type grant struct {
 	typ  string
 	home urn.ID
 	ways []op.Reason
+	// tuples is nil unless the source has the objects of tuples.
+	tuples *tupleGrant
 }
 
 // Select implements objects.Selector.
@@ -82,6 +80,7 @@ func (Authorizer) Select(v state.View, g op.ObjectQuery, scope urn.ID, deleted s
 		s.owned = len(s.sources)
 		if !g.Owned {
 			s.addShared(ReadableKey(g.Principal).Find(v, g.Time))
+			s.addTuples()
 		}
 		if g.BranchID != "" {
 			s.addBranch()
@@ -141,6 +140,9 @@ func (s *selection) addPublic() {
 
 // readsIn reports whether a way of a grant counts for the objects of an organization. A public way is the last one.
 func (s *selection) readsIn(org urn.ID, g *grant) bool {
+	if g.tuples != nil { // they count for outsiders too
+		return true
+	}
 	return !isPublic(g.ways[0]) && s.orgCut(org) == "" || isPublic(g.ways[len(g.ways)-1]) && publishes(s.publicOrg, org)
 }
 
@@ -154,7 +156,7 @@ func (s *selection) waysIn(org urn.ID, ways []op.Reason) []op.Reason {
 		if isPublic(way) {
 			return !public
 		}
-		return !member
+		return !member && way.Via != op.ViaTuple
 	})
 }
 
@@ -199,7 +201,7 @@ func (s *selection) addIn(home urn.ID, prefix key.Key, source objects.Source, wh
 		source.Prefix = slices.Clip(prefix).String(typ)
 		switch d := s.judge.decide(&r, slices.Clone(why)); {
 		case d.Allowed:
-			s.sources, s.grants = append(s.sources, source), append(s.grants, grant{typ, home, live(d.Reasons)})
+			s.sources, s.grants = append(s.sources, source), append(s.grants, grant{typ: typ, home: home, ways: live(d.Reasons)})
 		case d.Offered && !source.IsEmpty(s.view):
 			*s.query.Omitted = true
 		}
@@ -216,6 +218,9 @@ func (s *selection) usesOffersFully() bool {
 }
 
 func (s *selection) IsOffered(source int) bool {
+	if t := s.grants[source].tuples; t != nil {
+		return t.isOffered(s.view)
+	}
 	if s.usesOffersFully() {
 		return false
 	}
@@ -235,63 +240,8 @@ func (s *selection) IsOffered(source int) bool {
 	return true
 }
 
-// Others returns the drafts of an environment, or else the objects of the tuples of the principal and its groups. The offered ones must be
-// asked for second.
-func (s *selection) Others(offered bool) iter.Seq[urn.ID] {
-	if s.query.HomeID != "" && !offered {
-		return s.yieldDrafts
-	}
-	return func(yield func(urn.ID) bool) {
-		if s.judge == nil || s.judge.principal.IsConnector() || s.query.Owned || s.scope != "" || offered && !s.hasOfferedTuples {
-			return
-		}
-		g := s.query
-		for _, g.Type = range s.types {
-			if !s.yieldObjects(g, &relation.Group{}, offered, yield) {
-				return
-			}
-			for i := range s.subject.Groups {
-				if !s.yieldObjects(g, &s.subject.Groups[i], offered, yield) {
-					return
-				}
-			}
-		}
-	}
-}
-
-// maxExaminedOffers is the number of tuples that were stored as offers for which a query reads whether they count as accepted by now.
-const maxExaminedOffers = 10_000
-
-// yieldObjects yields the objects of the tuples of a group, or of the principal itself for the zero group.
-func (s *selection) yieldObjects(g op.ObjectQuery, group *relation.Group, offered bool, yield func(urn.ID) bool) bool {
-	g.Principal = cmp.Or(group.ID, g.Principal)
-	rows := tuple.Listed(s.view, g)
-	if rows == nil {
-		return true
-	}
-	defer rows.Close()
-	var mayBeOffered search.IDSet
-	examined := 0
-	for id := range tuple.OfferedTo(s.view, g.Principal) {
-		b, _ := id.Bytes()
-		mayBeOffered.Add(b)
-	}
-	for rows.Next() {
-		id, _ := tuple.ObjectAt(rows.Key(), g)
-		way := op.Reason{Via: op.ViaTuple, GroupID: group.ID, Givers: group.Givers("")}
-		isOffered := !s.usesOffersFully() && (way.Givers != op.Givers{} || mayBeOffered.Has(rows.Tail()))
-		if isOffered && examined < maxExaminedOffers {
-			examined++
-			way.Givers.OfGrant = rows.Row().OfferedBy
-			isOffered = s.judge.isOffered(&way, s.judge.orgOf(&way, op.Object(id)))
-		}
-		s.hasOfferedTuples = s.hasOfferedTuples || isOffered
-		if isOffered == offered && inOrg(s.view, op.Object(id), g.OrgID) && !yield(id) {
-			return false
-		}
-	}
-	return true
-}
+// Others returns the drafts of an environment.
+func (s *selection) Others() iter.Seq[urn.ID] { return s.yieldDrafts }
 
 func (s *selection) Reads(h *objects.Header) bool {
 	g := &s.query

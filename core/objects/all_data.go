@@ -90,6 +90,8 @@ func (s *allSelection) Sources() []Source { return s.sources }
 
 func (*allSelection) IsOffered(int) bool { return false }
 
+func (*allSelection) Required(int) (iter.Seq[urn.ID], bool) { return nil, false }
+
 func (s *allSelection) Cacheable() bool { return len(s.sources) > 0 }
 
 // Gate also leaves the sources without a table to Others, whose scans are faster than a read of each object.
@@ -108,12 +110,8 @@ func (s *allSelection) Gate(tables []*search.Table) search.Gate {
 
 // Others returns the objects without a table, in the order of their IDs. Until the loop ends, the query reads their
 // rows by scans, which are faster than point reads and leave the cache of rows alone. So it must keep no content.
-func (s *allSelection) Others(offered bool) iter.Seq[urn.ID] {
+func (s *allSelection) Others() iter.Seq[urn.ID] {
 	return func(yield func(urn.ID) bool) {
-		if offered {
-			return
-		}
-
 		slices.SortFunc(s.others, func(a, b search.ID) int { return bytes.Compare(a[:], b[:]) })
 		v := s.q.v
 		rows := state.NewWalk(v.Now)
@@ -202,7 +200,7 @@ func countAll(v *op.View, in ListInput) (Counted, error) {
 	s := q.selectAll()
 	q.selection = s
 	s.findObjects(search.Skip)
-	for id := range s.Others(false) {
+	for id := range s.Others() {
 		serial, _ := id.Bytes()
 		if h, ok := q.header(serial); ok && in.matches(h) {
 			out.Count++

@@ -74,12 +74,9 @@ func (q *query) evaluate(o search.Options) (search.Result, error) {
 	}
 	run.Evaluate(func(r *search.Run) {
 		e.addSources(r, e.accepted)
-		addEach(r, q.selection.Others(false))
+		addEach(r, q.selection.Others())
 		for _, id := range drafted {
 			r.Add(id)
-		}
-		if q.allOffers {
-			addEach(r, q.selection.Others(true))
 		}
 	})
 	if !q.allOffers && !run.Exhausted() {
@@ -194,10 +191,15 @@ func (e *evaluation) addHeaders(run *search.Run, source int) {
 	r := NewReader(&now)
 	defer r.Close()
 	var h *Header
-	selector := state.Wired[Wiring](e.v).Selector
+	var class, since search.Value
+	classifier := state.Wired[Wiring](e.v).Selector.Classifier(r, e.v.Now, &e.selection.Sources()[source])
+	defer classifier.Close()
 	d := search.Document{Property: func(name string) search.Value {
-		if name == search.Class {
-			return selector.ClassOf(r.View(), h)
+		switch name {
+		case search.Class:
+			return class
+		case search.Since:
+			return since
 		}
 		return h.Property(name)
 	}}
@@ -206,6 +208,7 @@ func (e *evaluation) addHeaders(run *search.Run, source int) {
 		if h, ok = r.Header(id); !ok {
 			panic(state.Damaged(fmt.Errorf("objects: the indexed object %s has no row", objectID(id))))
 		}
+		class, since = classifier.Classify(h)
 		return &d
 	})
 }
@@ -223,12 +226,8 @@ func (e *evaluation) addUncached(run *search.Run, s *Source) {
 }
 
 // addOffers adds the offered objects as far as their budget goes. A source is added whole or not at all, and the small ones come first,
-// so that a stranger's scope does not displace other scopes. All offered tuples count as one source.
+// so that a stranger's scope does not displace other scopes.
 func (e *evaluation) addOffers(run *search.Run) {
-	for range e.selection.Others(true) {
-		e.offersOmitted = !run.Try(func(r *search.Run) { addEach(r, e.selection.Others(true)) })
-		break
-	}
 	size := func(at int) int64 {
 		if e.tables[at] == nil {
 			return math.MaxInt64
@@ -238,9 +237,19 @@ func (e *evaluation) addOffers(run *search.Run) {
 	slices.SortStableFunc(e.offered, func(a, b int) int { return cmp.Compare(size(a), size(b)) })
 	for i := range e.offered {
 		if !run.Try(func(r *search.Run) { e.addSources(r, e.offered[i:i+1]) }) {
-			e.offersOmitted = true
+			e.omit(run, e.offered[i])
 		}
 	}
+}
+
+// omit leaves out an offered source, except for its required objects.
+func (e *evaluation) omit(run *search.Run, source int) {
+	ids, all := e.selection.Required(source)
+	if ids != nil {
+		run.Require(func(r *search.Run) { addEach(r, ids) })
+	}
+
+	e.offersOmitted = e.offersOmitted || !all
 }
 
 func addEach(run *search.Run, ids iter.Seq[urn.ID]) {

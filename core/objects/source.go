@@ -18,9 +18,9 @@ import (
 )
 
 // Source is a range of an index with the objects of one type that one grant makes readable: an ownership, or the shares into a scope.
-// The files of an object are one too.
+// The files of an object are one too, and so are the objects of a subject's tuples.
 type Source struct {
-	// Prefix is followed by the ID of an object in each key.
+	// Prefix is followed by the ID of an object in each key. For tuples, it only names the source.
 	Prefix key.Key `json:"prefix"`
 	// Tenant is the organization or principal for which the cache counts its memory.
 	Tenant urn.ID `json:"tenant"`
@@ -30,6 +30,10 @@ type Source struct {
 
 // IDs returns the objects of the source after one, which may be empty.
 func (s *Source) IDs(v state.View, after urn.ID, reverse bool) iter.Seq[search.ID] {
+	if key.SpaceID(s.Prefix) == key.TupleSubject.ID {
+		return state.Wired[Wiring](v).Selector.TupleObjects(v, s.Prefix, after, reverse)
+	}
+
 	return func(yield func(search.ID) bool) {
 		r := state.Range{Prefix: s.Prefix, Reverse: reverse}
 		if id, ok := after.Bytes(); ok {
@@ -99,13 +103,24 @@ type Selector interface {
 	// Select returns the objects that op.Authorizer.Visible returns. With a scope, only those that are readable as its shares
 	// count. deleted is the admission of the principal's deleted objects.
 	Select(v state.View, g op.ObjectQuery, scope urn.ID, deleted search.Admission, affected Affected) Selection
-	// ClassOf returns the property search.Class of an object.
+	// ClassOf returns the property search.Class of an object in a source without tuples.
 	ClassOf(v state.View, h *Header) search.Value
+	// Classifier returns the classifier for the objects of a source that r reads from v.
+	Classifier(r *Reader, v state.View, source *Source) Classifier
+	// TupleObjects is Source.IDs for tuples.
+	TupleObjects(v state.View, prefix key.Key, after urn.ID, reverse bool) iter.Seq[search.ID]
 	// SelectFiles returns the files of an object that the principal reads. deleted is the admission of deleted ones for its owner.
 	SelectFiles(v state.View, g op.ObjectQuery, parent urn.ID, deleted search.Admission, affected Affected) Selection
 	// AllDataGate returns the gate for sources in which the caller reads all objects that have no rules of their own.
 	// deleted is the admission of deleted objects.
 	AllDataGate(deleted search.Admission) search.Gate
+}
+
+// Classifier computes the properties by which a gate admits the objects of a source.
+type Classifier interface {
+	// Classify returns search.Class and search.Since. The IDs of the objects must ascend.
+	Classify(h *Header) (class, since search.Value)
+	Close()
 }
 
 // Affected reports whether a query looks at content that a mask hides.
@@ -120,8 +135,11 @@ type Selection interface {
 	Cacheable() bool
 	// Gate returns the gate for the tables of the sources, of which any can be nil.
 	Gate(tables []*search.Table) search.Gate
-	// Others returns the objects outside of the sources that the principal may read, either by offers or by other grants.
-	Others(offered bool) iter.Seq[urn.ID]
+	// Others returns the objects outside of the sources that the principal may read.
+	Others() iter.Seq[urn.ID]
+	// Required returns the objects of an offered source that count even if it exceeds the budget of offers; it may be nil.
+	// all reports that the query selects no others from it.
+	Required(source int) (ids iter.Seq[urn.ID], all bool)
 	// Reads decides for one object.
 	Reads(h *Header) bool
 }

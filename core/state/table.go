@@ -169,6 +169,9 @@ func (t *Table[R]) Has(v View, k key.Key) bool {
 // Put writes a row and updates the indexes.
 func (t *Table[R]) Put(tx *Tx, row *R) { t.untyped.put(tx, row) }
 
+// Decode returns the row in a write of the table.
+func (t *Table[R]) Decode(k key.Key, value []byte) *R { return t.untyped.decode(k, value).(*R) }
+
 // Insert writes a row whose key does not exist yet. Unlike Put it does not read the old row.
 func (t *Table[R]) Insert(tx *Tx, row *R) { t.untyped.insert(tx, row) }
 

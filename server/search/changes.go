@@ -57,14 +57,10 @@ func (c *Cache) route(w *storage.Write, revision uint64) {
 	switch key.SpaceID(w.Key) {
 	case key.ObjectOwner.ID, key.ObjectOrg.ID, key.ProjectionType.ID, objects.ParentSpace.ID:
 		if s := c.shards[string(w.Key[:tail])]; s != nil {
-			id := search.ID(w.Key[tail:])
-			if w.Delete {
-				c.holders.remove(id, s)
-			} else {
-				c.holders.add(id, s)
-			}
-			c.enqueue(s, search.Change{ID: id, Revision: revision, Joins: !w.Delete, Leaves: w.Delete})
+			c.move(s, search.ID(w.Key[tail:]), !w.Delete, revision)
 		}
+	case key.Tuple.ID:
+		c.routeTuple(w, revision)
 	case key.Object.ID:
 		id := search.ID(w.Key[tail:])
 		c.changed(id, revision)
@@ -91,6 +87,17 @@ func (c *Cache) route(w *storage.Write, revision uint64) {
 			}
 		}
 	}
+}
+
+// move queues that an object is in a shard from a revision on, or is not.
+func (c *Cache) move(s *shard, id search.ID, joins bool, revision uint64) {
+	if joins {
+		c.holders.add(id, s)
+	} else {
+		c.holders.remove(id, s)
+	}
+
+	c.enqueue(s, search.Change{ID: id, Revision: revision, Joins: joins, Leaves: !joins})
 }
 
 func (c *Cache) isImport(id search.ID) bool {

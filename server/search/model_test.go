@@ -176,8 +176,10 @@ func idsOf(items []item) (ids []urn.ID) {
 }
 
 // compare asks a random question as a list and as a count.
-func (h *history) compare() {
-	as, q := h.anyone(), randomQuestion(h.r)
+func (h *history) compare() { h.compareAs(h.anyone()) }
+
+func (h *history) compareAs(as urn.ID) {
+	q := randomQuestion(h.r)
 	if h.r.IntN(6) == 0 {
 		q.restrictTo(pick(h.r, h.objects...), pick(h.r, h.objects...), pick(h.r, append(h.imports, h.objects[0])...))
 	}

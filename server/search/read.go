@@ -18,12 +18,14 @@ var noContent = []byte("{}")
 type object struct {
 	header *objects.Header
 	class  search.Value
+	since  search.Value
 	data   []byte
 }
 
 // reader reads the objects of one block at a revision.
 type reader struct {
 	objects *objects.Reader
+	classes objects.Classifier
 	release []func()
 	// ahead is nil unless a second goroutine reads.
 	ahead *readAhead
@@ -33,10 +35,11 @@ type reader struct {
 	property func(name string) search.Value
 }
 
-func (l *load) newReader(revision uint64) *reader {
+func (l *load) newReader(source *objects.Source, revision uint64) *reader {
 	rows, releaseRows := l.cache.open(revision)
 	newest, releaseNewest := l.cache.open(l.cache.engine.Published()) // versions and keys have no reliable history
 	r := &reader{objects: objects.NewReader(&op.View{View: rows, Now: newest, Sealer: l.sealer}), release: []func(){releaseNewest, releaseRows}}
+	r.classes = access.Authorizer{}.Classifier(r.objects, rows, source)
 	r.property = r.propertyOfCurrent
 	return r
 }
@@ -45,6 +48,7 @@ func (r *reader) close() {
 	if r.ahead != nil {
 		r.ahead.stop()
 	}
+	r.classes.Close()
 	r.objects.Close()
 	for _, release := range r.release {
 		release()
@@ -57,7 +61,8 @@ func (r *reader) fetch(id search.ID) object {
 	if !ok {
 		panic(&state.EngineError{Err: fmt.Errorf("search: the indexed object %x has no row", id)})
 	}
-	o := object{header: h, class: access.Authorizer{}.ClassOf(r.objects.View(), h), data: noContent}
+	o := object{header: h, data: noContent}
+	o.class, o.since = r.classes.Classify(h)
 	if h.ErasedAt == 0 {
 		o.data = r.objects.Unmasked(id, h)
 	}
@@ -76,8 +81,11 @@ func (r *reader) read(id search.ID) *search.Document {
 }
 
 func (r *reader) propertyOfCurrent(name string) search.Value {
-	if name == search.Class {
+	switch name {
+	case search.Class:
 		return r.current.class
+	case search.Since:
+		return r.current.since
 	}
 	return r.current.header.Property(name)
 }

@@ -20,7 +20,7 @@ type input = map[string]any
 type store struct {
 	*testkit.Solo
 	script *testkit.Script
-	t      *testing.T
+	t      testing.TB
 	tokens map[urn.ID]string
 }
 

@@ -48,6 +48,9 @@ func (r *Row) ID() ID { return r.block.ids[r.n] }
 // Class returns the property Class.
 func (r *Row) Class() Value { return r.class.at(r.n) }
 
+// Since returns the property Since.
+func (r *Row) Since() Value { return r.block.column(&sinceColumn).at(r.n) }
+
 // Owner returns the ID of the owner.
 func (r *Row) Owner() []byte {
 	v := r.owner.at(r.n)

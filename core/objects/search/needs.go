@@ -10,9 +10,14 @@ import (
 // Class is the property of an object that decides, with its owner, how a Gate admits it.
 const Class = "class"
 
+// Since is the property with the moment at which the grant of an object began, if a Gate can need it. It is not a part of
+// the class, of which a block should have few.
+const Since = "since"
+
 // The columns that every query needs.
 var (
 	classColumn = columnOf(Path{Class})
+	sinceColumn = columnOf(Path{Since})
 	ownerColumn = columnOf(Path{"owner_id"})
 )
 
@@ -46,7 +51,7 @@ func NewNeeds(paths []Path, words bool) *Needs {
 	for _, p := range paths {
 		n.columns = append(n.columns, columnOf(p))
 	}
-	for _, k := range []columnKey{classColumn, ownerColumn} {
+	for _, k := range []columnKey{classColumn, sinceColumn, ownerColumn} {
 		if !slices.ContainsFunc(n.columns, func(known columnKey) bool { return known.name == k.name }) {
 			n.columns = append(n.columns, k)
 		}

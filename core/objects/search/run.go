@@ -262,6 +262,23 @@ func (r *Run) Try(add func(*Run)) bool {
 	if r.exhausted || r.optional <= 0 {
 		return false
 	}
+
+	spent, added := r.addApart(add, r.optional/2)
+	r.optional -= spent
+
+	return added
+}
+
+// Require is Try without a limit of its own, so it can fail the run.
+func (r *Run) Require(add func(*Run)) {
+	if !r.exhausted {
+		_, added := r.addApart(add, math.MaxInt-1) // with the largest budget, a page could end early
+		r.exhausted = !added
+	}
+}
+
+// addApart adds all objects if that takes no more than some work, and otherwise none.
+func (r *Run) addApart(add func(*Run), budget int) (spent int, added bool) {
 	trial := newRun(r.Query, r.Options, r.plan)
 	var ids []ID
 	var values []Value
@@ -271,11 +288,10 @@ func (r *Run) Try(add func(*Run)) bool {
 		return 0
 	}
 	r.found.sort()
-	trial.budget, trial.found.limit = r.optional/2, r.found.limit
+	trial.budget, trial.found.limit = budget, r.found.limit
 	trial.Evaluate(add)
-	r.optional -= trial.spent
 	if trial.exhausted {
-		return false
+		return trial.spent, false
 	}
 	for _, key := range trial.found.sort() {
 		r.found.add(key)
@@ -285,7 +301,7 @@ func (r *Run) Try(add func(*Run)) bool {
 			r.spend(r.Collect(id, values[i*len(r.selected):][:len(r.selected)]))
 		}
 	}
-	return true
+	return trial.spent, true
 }
 
 // workOfKeeping returns the work of an object whose values Try keeps. It bounds their memory, and the groups that they can add.

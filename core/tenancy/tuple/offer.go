@@ -1,7 +1,6 @@
 package tuple
 
 import (
-	"iter"
 	"slices"
 
 	"github.com/weir-store/weir/core/access/consent"
@@ -17,11 +16,6 @@ import (
 var byOffer = state.IndexOn(key.TupleOffer, func(r *Row) []any {
 	return state.If(r.OfferedBy != "" && r.EndedAt == 0, string(r.SubjectID), r.ID)
 })
-
-// OfferedTo returns the IDs of the relationships of a principal that were offered and have not ended. It reads no row.
-func OfferedTo(v state.View, subject urn.ID) iter.Seq[urn.ID] {
-	return consent.Indexed(byOffer, urn.PrefixTuple)(v, subject, "")
-}
 
 // IsAccepted reports whether the subject has accepted the relationship.
 func (r *Row) IsAccepted(v state.View, at state.Time) bool {

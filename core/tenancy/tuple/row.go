@@ -82,7 +82,7 @@ var bySubject = &state.Index[Row]{
 			return
 		}
 		add(ofSubject(r.SubjectID, walkAll, r.ID))
-		if LevelOf(r.Relation) > op.None && isPrincipal(r.SubjectID) && kind(r.ObjectID) == urn.PrefixObject {
+		if r.grantsRights() {
 			add(ofSubject(r.SubjectID, walkObject, r.ObjectID, r.ID))
 			add(ofSubject(r.SubjectID, walkType, r.Type, r.ObjectID, r.ID))
 		}
