@@ -160,7 +160,7 @@ func (h *history) earlier() string {
 // sharedInto reports whether a principal reads an object because of a scope.
 func (h *history) sharedInto(as, object, scope urn.ID) (shared bool) {
 	h.script.View(func(v *op.View) {
-		d := v.Authorizer.Decide(v, op.Request{Principal: as, Action: "read", Need: op.Read, Target: op.Object(object), Time: v.Time, Explain: true})
+		d := v.Authorizer.Decide(v, op.Request{Principal: as, Action: "read", Need: op.Read, Target: op.Object(object), Time: v.Time, Explain: true, Blocks: true})
 		shared = slices.ContainsFunc(d.Reasons, func(why op.Reason) bool {
 			return why.Level >= op.Read && (why.FromScopeID == scope || why.FromScopeID == "" && why.ScopeID == scope)
 		})
