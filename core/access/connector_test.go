@@ -555,7 +555,8 @@ func TestImportsAreClosedToOtherWays(t *testing.T) {
 			{Principal: "unknown", Time: v.Time}:                           false,
 		} {
 			selection := a.Select(v, query, s.Incoming, search.Skip, nil)
-			sources, others := len(selection.Sources()), slices.Collect(selection.Others())
+			sources := len(selection.Sources())
+			others := slices.Collect(selection.Others())
 			if selection.Reads(imported) != want || (sources > 0) != want || len(others) > 0 {
 				t.Errorf("the query %+v has %d sources and the others %v; want access: %t", query, sources, others, want)
 			}

@@ -149,6 +149,7 @@ func (g *gate) Admit(source int, row *search.Row) (search.Admission, *redaction.
 	case g.redactions == nil:
 		return search.Cached, nil
 	}
+
 	class := maskClass{source: source, org: g.org, owns: owns}
 	m := g.maskOf(class)
 	if m.mask != nil && !m.final {

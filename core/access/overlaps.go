@@ -73,6 +73,7 @@ func (g *gate) findOverlaps() *overlaps {
 	if o.allUnknown || len(all) < 2 {
 		return o
 	}
+
 	var seen search.IDSet
 	overlap := false
 	for _, m := range all {

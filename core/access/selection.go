@@ -48,6 +48,7 @@ type grant struct {
 func (Authorizer) Select(v state.View, g op.ObjectQuery, scope urn.ID, deleted search.Admission, affected objects.Affected) objects.Selection {
 	s := &selection{reader: newReader(v, g), scope: scope, deleted: deleted, cacheable: true}
 	s.redactions, s.affected = rules.LoadRedactions(v), affected
+
 	switch {
 	case s.judge == nil:
 	case g.HomeID != "":
@@ -201,7 +202,8 @@ func (s *selection) addIn(home urn.ID, prefix key.Key, source objects.Source, wh
 		source.Prefix = slices.Clip(prefix).String(typ)
 		switch d := s.judge.decide(&r, slices.Clone(why)); {
 		case d.Allowed:
-			s.sources, s.grants = append(s.sources, source), append(s.grants, grant{typ: typ, home: home, ways: live(d.Reasons)})
+			s.sources = append(s.sources, source)
+			s.grants = append(s.grants, grant{typ: typ, home: home, ways: live(d.Reasons)})
 		case d.Offered && !source.IsEmpty(s.view):
 			*s.query.Omitted = true
 		}
@@ -221,6 +223,7 @@ func (s *selection) IsOffered(source int) bool {
 	if t := s.grants[source].tuples; t != nil {
 		return t.isOffered(s.view)
 	}
+
 	if s.usesOffersFully() {
 		return false
 	}

@@ -69,8 +69,9 @@ func (c *classifier) Close() {
 // parseTerms returns the parts of a class that Classify has added.
 func parseTerms(b []byte) (terms tuple.Terms, floor state.Moment) {
 	parts := key.DecodeParts(b[momentSize:])
+	terms = tuple.Terms{Extends: parts.Uint64() == 1, Stay: urn.ID(parts.String()), OfferedBy: urn.ID(parts.String())}
 
-	return tuple.Terms{Extends: parts.Uint64() == 1, Stay: urn.ID(parts.String()), OfferedBy: urn.ID(parts.String())}, parseMoment(b)
+	return terms, parseMoment(b)
 }
 
 const momentSize = 16

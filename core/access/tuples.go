@@ -58,7 +58,7 @@ func (s *selection) addTuplesOf(group *relation.Group, typ string) {
 	}
 }
 
-// isOffered is IsOffered for tuples. It ignores the organization of the query, since any user can offer personal objects.
+// isOffered is IsOffered for tuples. It ignores the query's organization, as anyone can offer personal objects.
 func (t *tupleGrant) isOffered(v state.View) bool {
 	return t.group.OfferedBy != "" || (t.Offers && !consent.TrustsAll(v))
 }
@@ -98,9 +98,9 @@ func (s *selection) Required(source int) (ids iter.Seq[urn.ID], all bool) {
 	}, all
 }
 
-// tupleEffect is what the tuples of a class give the principal.
+// tupleEffect is the result of the decision for the tuples of a class.
 type tupleEffect struct {
-	// how is Cached if the class decides like that of a share.
+	// how is Cached if the tuples count.
 	how search.Admission
 	// omitted reports that the tuples are offers, which the query omits.
 	omitted bool
@@ -133,7 +133,8 @@ func (g *gate) effectOf(class search.Value) *tupleEffect {
 	if e.last == nil || e.source != g.source || !bytes.Equal(e.class, class) {
 		e.source = g.source
 		e.class = class
-		e.last = remember(&e.known, tupleClass{g.source, string(class)}, func() *tupleEffect { return g.computeEffect(class) })
+		k := tupleClass{g.source, string(class)}
+		e.last = remember(&e.known, k, func() *tupleEffect { return g.computeEffect(class) })
 	}
 
 	return e.last
@@ -145,7 +146,8 @@ func (g *gate) computeEffect(class search.Value) *tupleEffect {
 		return &tupleEffect{how: search.Single}
 	}
 
-	t, at := g.grants[g.source].tuples, g.query.Time
+	t := g.grants[g.source].tuples
+	at := g.query.Time
 	terms, floor := parseTerms(encoded)
 	way := t.way(terms.OfferedBy)
 	if !terms.Hold(g.view, g.query.Principal, t.group, g.org, at) || (g.query.Blocks && g.judge.isRefused(&way, g.org)) {

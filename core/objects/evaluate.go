@@ -203,6 +203,7 @@ func (e *evaluation) addHeaders(run *search.Run, source int) {
 		}
 		return h.Property(name)
 	}}
+
 	run.ScanOnce(e.selection.Sources()[source].IDs(e.v.Now, "", false), source, e.gate, func(id search.ID) *search.Document {
 		var ok bool
 		if h, ok = r.Header(id); !ok {

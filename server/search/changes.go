@@ -54,6 +54,7 @@ func (e *observed) Replace(revision uint64, fill func(add func(storage.Version) 
 // route queues a write for the shards that it changes.
 func (c *Cache) route(w *storage.Write, revision uint64) {
 	tail := len(w.Key) - len(search.ID{})
+
 	switch key.SpaceID(w.Key) {
 	case key.ObjectOwner.ID, key.ObjectOrg.ID, key.ProjectionType.ID, objects.ParentSpace.ID:
 		if s := c.shards[string(w.Key[:tail])]; s != nil {

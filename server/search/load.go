@@ -144,6 +144,7 @@ func (l *load) fill(s *shard, t *search.Table, revision uint64, needs *search.Ne
 	if !l.lean && l.cache.isShort(s, 0) {
 		l.trim()
 	}
+
 	r := l.newReader(&s.source, revision)
 	defer r.close()
 	how := search.Filling{Read: r.read, Spare: !l.lean, Spend: l.spend}

@@ -160,7 +160,10 @@ func (h *history) earlier() string {
 // sharedInto reports whether a principal reads an object because of a scope.
 func (h *history) sharedInto(as, object, scope urn.ID) (shared bool) {
 	h.script.View(func(v *op.View) {
-		d := v.Authorizer.Decide(v, op.Request{Principal: as, Action: "read", Need: op.Read, Target: op.Object(object), Time: v.Time, Explain: true, Blocks: true})
+		d := v.Authorizer.Decide(v, op.Request{
+			Principal: as, Action: "read", Need: op.Read, Target: op.Object(object), Time: v.Time,
+			Explain: true, Blocks: true,
+		})
 		shared = slices.ContainsFunc(d.Reasons, func(why op.Reason) bool {
 			return why.Level >= op.Read && (why.FromScopeID == scope || why.FromScopeID == "" && why.ScopeID == scope)
 		})
@@ -191,6 +194,7 @@ func (h *history) compareAs(as urn.ID) {
 		scope := pick(h.r, h.scopes...)
 		q.in["scope_id"], listed = scope, slices.DeleteFunc(listed, func(o objects.Object) bool { return !h.sharedInto(as, o.ID, scope) })
 	}
+
 	want, limit := q.answer(listed), 1+h.r.IntN(12)
 	q.in["limit"], call.Count = limit, h.r.IntN(4) == 0
 	got, err := h.pages(as, call, q.in, func(page op.Page[objects.Object]) {

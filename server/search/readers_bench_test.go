@@ -133,7 +133,8 @@ func cpuTime(fn func()) float64 {
 		return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 	}
 
-	start, calls := now(), 0
+	start := now()
+	calls := 0
 	for ; now()-start < 20*time.Millisecond; calls++ {
 		fn()
 	}

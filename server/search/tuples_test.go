@@ -20,7 +20,10 @@ import (
 )
 
 func tupleOf(subject urn.ID, relation string, object urn.ID) input {
-	return input{"subject_type": subject[:3], "subject_id": subject, "relation": relation, "object_type": "obj", "object_id": object}
+	return input{
+		"subject_type": subject[:3], "subject_id": subject, "relation": relation,
+		"object_type": "obj", "object_id": object,
+	}
 }
 
 // tupleHistory is a history in which most access is by tuples, and many of them lose their effect.
@@ -63,8 +66,12 @@ func (h *tupleHistory) membership(of urn.ID) (m tenancy.Membership) {
 
 func (h *tupleHistory) changeTuples() {
 	h.Clock.Advance(time.Duration(h.r.IntN(3)) * time.Second)
-	object, someone, group := pick(h.r, h.objects...), user(1+h.r.IntN(2)), pick(h.r, h.team, h.group)
-	subject, known := pick(h.r, someone, someone, group), pick(h.r, append(h.tuples, "")...)
+	object := pick(h.r, h.objects...)
+	someone := user(1 + h.r.IntN(2))
+	group := pick(h.r, h.team, h.group)
+	subject := pick(h.r, someone, someone, group)
+	known := pick(h.r, append(h.tuples, "")...)
+
 	var owner urn.ID
 	var row tuple.Row
 	h.script.View(func(v *op.View) {
@@ -118,12 +125,15 @@ func (h *tupleHistory) changeTuples() {
 			}
 		},
 		func() {
-			kind, conditions := "access", input{"action": "read", "object_type": "memo"}
+			kind := "access"
+			conditions := input{"action": "read", "object_type": "memo"}
 			if h.redacts {
-				kind, conditions = "redaction", input{"redactions": input{pick(h.r, "a", "b"): input{"strategy": "omit"}}}
+				kind = "redaction"
+				conditions = input{"redactions": input{pick(h.r, "a", "b"): input{"strategy": "omit"}}}
 			}
 
-			rule := h.must(root, "rule.create", input{"name": "r", "rule_type": kind, "effect": "deny", "conditions": conditions})
+			in := input{"name": "r", "rule_type": kind, "effect": "deny", "conditions": conditions}
+			rule := h.must(root, "rule.create", in)
 			binding := input{"id": rule.ID, "target_type": "principal", "target_id": group}
 			do(root, "rule.bind", binding)
 			h.undo = append(h.undo, func() { do(root, "rule.unbind", binding) })
@@ -138,7 +148,9 @@ func (h *tupleHistory) compareTuples() {
 	h.compareAs(as)
 	for _, caller := range []urn.ID{as, agentOf(as)} {
 		omitted := false
-		listed, err := h.pages(caller, op.Call{}, input{}, func(page op.Page[objects.Object]) { omitted = omitted || page.OffersOmitted })
+		listed, err := h.pages(caller, op.Call{}, input{}, func(page op.Page[objects.Object]) {
+			omitted = omitted || page.OffersOmitted
+		})
 		got := h.count(caller, input{"filter": "version > 0"})
 		if err != nil || got.Count != uint64(len(listed)) || (omitted && !got.OffersOmitted) {
 			h.t.Fatalf("%s counts %+v, and lists %d objects, omitting offers: %t; %v", caller, got, len(listed), omitted, err)
@@ -185,7 +197,6 @@ func TestQueriesByTuplesEqualTheirDefinition(t *testing.T) {
 				t.Errorf("tuples had only the states %q", slices.Collect(maps.Keys(h.reasons)))
 			}
 
-			t.Log(h.reasons)
 		})
 	}
 }
@@ -273,7 +284,8 @@ func TestEarlyTuplesOfGroupsDoNotCountForMembers(t *testing.T) {
 func TestOffersOfAStrangerDisplaceNoOtherTuples(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		s, stranger := newStore(t, 3), user(2)
+		s := newStore(t, 3)
+		stranger := user(2)
 		org := s.must(ann, "org.create", input{}).Org.ID
 		ids := s.createIn(org, 3)
 		s.give(ann, bob, ids[:2])

@@ -10,8 +10,8 @@ import (
 // Class is the property of an object that decides, with its owner, how a Gate admits it.
 const Class = "class"
 
-// Since is the property with the moment at which the grant of an object began, if a Gate can need it. It is not a part of
-// the class, of which a block should have few.
+// Since is the property with the moment at which the grant of an object began, if a Gate can need it. It is not
+// a part of the class, of which a block should have few.
 const Since = "since"
 
 // The columns that every query needs.

@@ -288,11 +288,13 @@ func (r *Run) addApart(add func(*Run), budget int) (spent int, added bool) {
 		return 0
 	}
 	r.found.sort()
-	trial.budget, trial.found.limit = budget, r.found.limit
+	trial.budget = budget
+	trial.found.limit = r.found.limit
 	trial.Evaluate(add)
 	if trial.exhausted {
 		return trial.spent, false
 	}
+
 	for _, key := range trial.found.sort() {
 		r.found.add(key)
 	}

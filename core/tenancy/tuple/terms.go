@@ -3,6 +3,7 @@ package tuple
 import (
 	"bytes"
 	"math"
+	"slices"
 
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/relation"
@@ -20,9 +21,9 @@ type Terms struct {
 	Extends         bool
 }
 
-// Hold reports whether tuples with the terms on the active objects of an organization, which may be empty, are in effect
-// for a principal, unless their subject has Departed. They are those of a group, or its own for the zero group. It must
-// agree with Holding.InactiveReason.
+// Hold reports whether tuples with the terms are in effect for a principal, unless their subject has Departed. Their
+// objects are active and belong to org, which may be empty. The group is their subject; it is zero for the principal
+// itself. Hold must agree with Holding.InactiveReason.
 func (t Terms) Hold(v state.View, principal urn.ID, group *relation.Group, org urn.ID, at state.Time) bool {
 	if group.ID != "" && (!t.Extends || !group.Lasts(at) || !identity.IsActive(v, group.ID)) {
 		return false
@@ -47,8 +48,8 @@ func (t Terms) Hold(v state.View, principal urn.ID, group *relation.Group, org u
 // Summary describes the tuples that one object has in a Source.
 type Summary struct {
 	Terms
-	// Created is the creation of the newest one. Floor is not later, and is the same for most tuples: if the subject has not
-	// Departed since Floor, it has not since Created. Both are zero for an object without an organization.
+	// Created is the creation of the newest one. Floor is not later, and is the same for most tuples: if the subject
+	// has not Departed since Floor, it has not since Created. Both are zero for an object without an organization.
 	Created, Floor state.Moment
 }
 
@@ -69,7 +70,7 @@ type TermsReader struct {
 func (s Source) NewTermsReader(v state.View) *TermsReader {
 	prefix := state.Key(key.Tuple, kind(s.Subject), s.Subject, urn.PrefixObject)
 
-	return &TermsReader{source: s, view: v, prefix: prefix[:len(prefix):len(prefix)], departures: map[urn.ID]state.Moment{}}
+	return &TermsReader{source: s, view: v, prefix: slices.Clip(prefix), departures: map[urn.ID]state.Moment{}}
 }
 
 // Close ends the scan of the reader.
@@ -82,7 +83,7 @@ func (t *TermsReader) Close() {
 // maxSteps is the number of rows that a TermsReader passes before it seeks, and reads for one object.
 const maxSteps = 32
 
-// Read returns false if only a decision can tell whether the tuples of an object count, as when their terms differ.
+// Read returns false if the object needs a decision of its own, for example because the terms of its tuples differ.
 func (t *TermsReader) Read(h *objects.Header) (sum Summary, ok bool) {
 	id, _ := h.ID.Bytes()
 	prefix := t.prefix.Fixed16(id)
