@@ -36,6 +36,7 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/blob"
 	"github.com/weir-store/weir/core/objects/change"
+	"github.com/weir-store/weir/core/objects/grants"
 	"github.com/weir-store/weir/core/objects/lifecycle"
 	"github.com/weir-store/weir/core/objects/references"
 	"github.com/weir-store/weir/core/objects/unique"
@@ -112,6 +113,8 @@ func NewWiring() Wiring {
 			CheckShare:         flow.CheckShare,
 			OutgoingWarning:    connector.ShareWarning,
 			Withdrawn:          connector.NoteWithdrawal,
+			PublishedByData:    grants.IsPublished,
+			HasGranted:         grants.HasObjects,
 		},
 		APIKey:     apikey.Wiring{PluginScopes: integrations.Scopes},
 		Identifier: identifier.Wiring{Proved: mail.LiftSuppression},
@@ -135,6 +138,7 @@ func contractCallbacks() contract.Wiring {
 	return contract.Wiring{
 		Findings: guards.OfContract, IsUncovered: references.IsUncovered, Renamed: unique.FollowRenames,
 		FollowBuilds: references.FollowBuilds, Progress: references.Progress,
+		FollowOpenings: grants.Follow, OpeningProgress: grants.Progress, ChainedType: grants.ChainedType,
 	}
 }
 
@@ -160,6 +164,8 @@ func objectCallbacks() objects.Wiring {
 		Homes:           access.Authorizer{},
 		Selector:        access.Authorizer{},
 		RenamedFields:   contract.RenamedFields,
+		Inherits:        grants.Inherits,
+		ThroughWarning:  grants.ThroughWarning,
 		OrgOfKey:        connector.OrgOfKey,
 	}
 }
@@ -258,6 +264,11 @@ func objectChecks() objects.Wiring {
 			{
 				Name: "hooks before object.write with rollbacks", Objects: returns | reentries, Files: returns | reentries, Since: since,
 				Applies: integrations.HooksWrites, Run: integrations.CheckWrite,
+			},
+			// It changes the access to the object, so all other checks see the rights with which the caller came.
+			{
+				Name: "grants, inherit", Objects: writes | returns | entries | moves, Since: feature.Grants,
+				Applies: grants.Applies, Run: access.CheckGrants,
 			},
 		},
 	}

@@ -1,9 +1,11 @@
 package access
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/weir-store/weir/core/feature"
+	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
@@ -41,7 +43,13 @@ func allowedByAccepted(v *op.View, d *op.Decision, need op.Level, target op.Targ
 }
 
 func acceptedReason(v *op.View, way *op.Reason, target urn.ID) bool {
+	target = cmp.Or(way.ThroughID, target)
+
 	switch way.Via {
+	case op.ViaGrant:
+		j := &evaluator{view: v.Now, at: v.Time, principal: &identity.Principal{ID: v.Caller.ID}}
+		org := j.orgOf(way, op.Object(target))
+		return (org != "" && org == v.OrgID()) || !j.isOffered(way, org)
 	case op.ViaOwnership:
 		h, ok := objects.Find(v.Now, target)
 		return ok && h.Accepted(v.Now, v.Time)

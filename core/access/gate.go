@@ -129,7 +129,8 @@ func (g *gate) Plain(source int, class search.Value) bool {
 
 // needsObject reports whether the class is not enough to decide for an object.
 func (g *gate) needsObject(flags byte) bool {
-	return g.byWay || (flags&classRuled != 0 && g.hasRules()) || (flags&classOffered != 0 && g.query.Owned)
+	return g.byWay || (flags&classRuled != 0 && g.hasRules()) || (flags&classOffered != 0 && g.query.Owned) ||
+		g.grants[g.source].needsObject(flags)
 }
 
 func (g *gate) Admit(source int, row *search.Row) (search.Admission, *redaction.Mask) {
@@ -153,6 +154,9 @@ func (g *gate) Admit(source int, row *search.Row) (search.Admission, *redaction.
 	class := maskClass{source: source, org: g.org, owns: owns}
 	m := g.maskOf(class)
 	if m.mask != nil && !m.final {
+		if g.mayInherit(&g.grants[source]) {
+			return search.Single, nil
+		}
 		if g.overlaps == nil {
 			g.overlaps = g.findOverlaps()
 		}

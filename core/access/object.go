@@ -11,8 +11,8 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
-// objectReasons returns the reasons for access to an object: ownership, a tuple, or membership in a
-// scope that the object is shared into, or in a scope below it. If enough is not nil, the
+// objectReasons returns the reasons for access to an object: ownership, a tuple, a grant, its target, or membership
+// in a scope that the object is shared into, or in a scope below it. If enough is not nil, the
 // search in the scopes below ends as soon as it accepts the reasons.
 func objectReasons(v state.View, r op.Request, enough func(why []op.Reason) bool) []op.Reason {
 	h, ok := objects.Find(v, r.Target.ID)
@@ -67,9 +67,14 @@ func headerReasons(v state.View, r op.Request, h *objects.Header, enough func(wh
 	for _, t := range tuple.Held(v, r.Principal, subject.Groups, h.ID, r.Explain) {
 		why = addTupleReason(why, t, v, r.Time, r.Explain, undo)
 	}
+
+	byGrants := grantedOf(v, h)
+	why = byGrants.addReasons(why, v, &r, &subject, h)
+	inherited := inheritedReasons(v, r, h)
 	if cut != "" && !r.Explain {
-		return applyCut(why, cut, false)
+		return append(applyCut(why, cut, false), inherited...)
 	}
+
 	withShares := func(held []tenancy.Holding) []op.Reason {
 		all := slices.Clone(why)
 		s := reachableScopes(v, r.Time, r.Explain, held)
@@ -78,9 +83,11 @@ func headerReasons(v state.View, r op.Request, h *objects.Header, enough func(wh
 			if p, ok := tenancy.Projected(v, s.reached[i].scope, h.ID); ok {
 				all = s.reached[i].addReasons(all, h, p, r.Explain)
 			}
+			all = byGrants.addScopeReasons(all, &s.reached[i], h, r.Explain)
 		}
-		return applyCut(all, cut, r.Explain)
+		return append(applyCut(all, cut, r.Explain), inherited...)
 	}
+
 	var accepted []op.Reason
 	var accept func(held []tenancy.Holding) bool
 	if enough != nil {
@@ -91,7 +98,7 @@ func headerReasons(v state.View, r op.Request, h *objects.Header, enough func(wh
 			return accepted != nil
 		}
 	}
-	held, _ := subject.Reaching(v, tenancy.SharedInto(v, h.ID), accept)
+	held, _ := subject.Reaching(v, byGrants.withScopes(tenancy.SharedInto(v, h.ID)), accept)
 	if accepted != nil {
 		return accepted
 	}

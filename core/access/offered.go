@@ -81,6 +81,9 @@ func (j *evaluator) orgOf(way *op.Reason, target op.Target) urn.ID {
 	if h, ok := objects.Find(j.view, target.ID); ok {
 		return h.OrgID
 	}
+	if way.Grant != "" || way.ThroughID != "" { // a source of a list, whose objects have one organization
+		return target.OrgID
+	}
 	return ""
 }
 

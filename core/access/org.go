@@ -112,7 +112,8 @@ func applyCut(why []op.Reason, cut string, explain bool) []op.Reason {
 	}
 	kept := why[:0]
 	for _, way := range why {
-		forMembers := way.Via == op.ViaOwnership || way.Via == op.ViaMembership || way.Via == op.ViaHierarchy
+		forMembers := way.Via == op.ViaOwnership || way.Via == op.ViaMembership || way.Via == op.ViaHierarchy ||
+			way.Via == op.ViaGrant
 		if way.Level > op.None && (forMembers || cut != cutOutside) {
 			way.Level, way.Cut = op.None, cut
 		}

@@ -113,12 +113,13 @@ func (o *overlaps) addSource(m members) {
 
 // unrestricted returns the selection of the query without its scope, its environment and its restriction to owned objects.
 func (s *selection) unrestricted() *selection {
-	if s.scope == "" && !s.query.Owned {
+	if s.scope == "" && !s.query.Owned && !s.query.OnlyThrough {
 		return s
 	}
 	query := s.query
 	query.Owned, query.HomeID, query.Homed, query.PublicIn = false, "", op.OmitHomed, ""
 	query.Drafts, query.BranchID = false, ""
+	query.OnlyThrough = false
 	if query.Omitted != nil {
 		query.Omitted = new(false)
 	}

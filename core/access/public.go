@@ -60,13 +60,15 @@ func (j *evaluator) publicReasons(r *op.Request) (why []op.Reason) {
 	if !ok {
 		return nil
 	}
+
 	for share := range publishedIn(j.view, h.ID, r.PublicIn) {
 		if way, org, ok := j.publicWay(share.ScopeID, types...); ok && publishes(org, h.OrgID) {
 			way.ProjectionID = share.ID
 			why = append(why, way)
 		}
 	}
-	return why
+
+	return j.addPublicByData(why, r, h, types)
 }
 
 // sharedHeader returns the object whose shares count for a target, which is the parent of a file, and the types of both. It returns false

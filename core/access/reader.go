@@ -50,6 +50,7 @@ func (w *reader) request(target op.Target) op.Request {
 		Principal: w.query.Principal, Agent: w.query.Agent, Action: "read", Target: target, Need: op.Read,
 		Time: w.query.Time, Past: w.query.Past, Environment: w.query.Environment, Brief: true,
 		Blocks: w.query.Blocks, OmitsOffers: w.query.Omitted != nil, PublicIn: w.query.PublicIn,
+		OmitsInherited: true,
 	}
 }
 

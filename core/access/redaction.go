@@ -6,6 +6,7 @@ import (
 
 	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/objects/grants"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/registry/contract"
 	"github.com/weir-store/weir/core/rules"
@@ -122,6 +123,10 @@ func (m *masker) ways(r op.Request) []op.Reason {
 // isFinal reports whether the memberships that a brief decision omits cannot change its mask. There can be thousands, but each is below
 // a scope that the object is shared into, and has at least the rules of that scope.
 func (m *masker) isFinal(mask *redaction.Mask, h *objects.Header, ways []op.Reason) bool {
+	if grants.Applies(m.view, m.typeOfShared(h), "") {
+		return false
+	}
+
 	shares, known := tenancy.Shares(m.view, cmp.Or(h.ParentID, h.ID)), len(ways)
 	defer shares.Close()
 	for n := 0; shares.Next(); n++ {
@@ -137,6 +142,15 @@ func (m *masker) isFinal(mask *redaction.Mask, h *objects.Header, ways []op.Reas
 		}
 	}
 	return len(ways) == known || mask.Equal(m.mask(h, ways)) && !m.partial
+}
+
+// typeOfShared returns the type of an object, or for a file that of its parent.
+func (m *masker) typeOfShared(h *objects.Header) string {
+	if parent, ok := objects.Find(m.view, h.ParentID); ok {
+		return parent.Type
+	}
+
+	return h.Type
 }
 
 func live(why []op.Reason) []op.Reason {
@@ -178,8 +192,7 @@ func (m *masker) mask(h *objects.Header, ways []op.Reason) *redaction.Mask {
 	}
 
 	for i := range ways {
-		q.Group, q.Public = ways[i].GroupID, isPublic(ways[i])
-		each = append(each, m.redactions.Through(&q, h.OrgID, m.rolesOn(&ways[i]), ways[i].ScopeID, ways[i].FromScopeID))
+		each = append(each, m.rulesOn(&q, h.OrgID, &ways[i]))
 		if len(each[i]) == 0 {
 			return nil
 		}

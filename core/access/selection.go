@@ -42,6 +42,8 @@ type grant struct {
 	ways []op.Reason
 	// tuples is nil unless the source has the objects of tuples.
 	tuples *tupleGrant
+	// byData is set if the data of the objects give the access. byGiver reports that it can depend on each one's giver.
+	byData, byGiver bool
 }
 
 // Select implements objects.Selector.
@@ -50,7 +52,7 @@ func (Authorizer) Select(v state.View, g op.ObjectQuery, scope urn.ID, deleted s
 	s.redactions, s.affected = rules.LoadRedactions(v), affected
 
 	switch {
-	case s.judge == nil:
+	case s.judge == nil, g.OnlyThrough:
 	case g.HomeID != "":
 		s.scope = g.HomeID
 		if scope == "" || scope == g.HomeID {
@@ -67,6 +69,7 @@ func (Authorizer) Select(v state.View, g op.ObjectQuery, scope urn.ID, deleted s
 		if g.PublicIn == scope {
 			s.addPublic()
 		}
+		s.addGrantedInScope()
 	default:
 		for _, org := range s.holdings(s.orgsOfSubject()) {
 			tenant := org
@@ -82,11 +85,17 @@ func (Authorizer) Select(v state.View, g op.ObjectQuery, scope urn.ID, deleted s
 		if !g.Owned {
 			s.addShared(ReadableKey(g.Principal).Find(v, g.Time))
 			s.addTuples()
+			s.addGranted()
 		}
 		if g.BranchID != "" {
 			s.addBranch()
 		}
 	}
+
+	if s.hasTargets() {
+		s.addThrough()
+	}
+
 	return s
 }
 
@@ -141,7 +150,7 @@ func (s *selection) addPublic() {
 
 // readsIn reports whether a way of a grant counts for the objects of an organization. A public way is the last one.
 func (s *selection) readsIn(org urn.ID, g *grant) bool {
-	if g.tuples != nil { // they count for outsiders too
+	if g.tuples != nil || g.ways[0].ThroughID != "" { // they count for outsiders too
 		return true
 	}
 	return !isPublic(g.ways[0]) && s.orgCut(org) == "" || isPublic(g.ways[len(g.ways)-1]) && publishes(s.publicOrg, org)
@@ -154,6 +163,9 @@ func (s *selection) waysIn(org urn.ID, ways []op.Reason) []op.Reason {
 		return ways
 	}
 	return slices.DeleteFunc(slices.Clone(ways), func(way op.Reason) bool {
+		if way.ThroughID != "" {
+			return false
+		}
 		if isPublic(way) {
 			return !public
 		}
@@ -216,7 +228,9 @@ func (s *selection) Cacheable() bool { return s.cacheable }
 
 // usesOffersFully reports whether the query names a scope, an environment or an organization, or is one of a connector.
 func (s *selection) usesOffersFully() bool {
-	return s.scope != "" || s.query.OrgID != "" && s.query.OrgID != op.Personal || !s.cacheable
+	namesOrg := s.query.OrgID != "" && s.query.OrgID != op.Personal
+
+	return s.scope != "" || s.query.OnlyThrough || namesOrg || !s.cacheable
 }
 
 func (s *selection) IsOffered(source int) bool {
@@ -257,6 +271,11 @@ func (s *selection) Reads(h *objects.Header) bool {
 	if !s.selects(h.OrgID) || g.Owned && !s.owns(h) || h.HomeID != "" && !s.hasHome(h.HomeID) {
 		return false
 	}
+
+	if through := s.readsThrough(h); through || g.OnlyThrough {
+		return through
+	}
+
 	r := s.request(op.Object(h.ID))
 	if s.scope == "" || s.judge == nil || s.judge.principal.IsConnector() && g.HomeID == "" || h.OwnerID == s.importer || h.HomeID != "" {
 		d := Authorizer{}.Decide(s.view, r)
@@ -264,7 +283,10 @@ func (s *selection) Reads(h *objects.Header) bool {
 		return d.Allowed
 	}
 	r.Target.Type = h.Type
-	return s.readsAsMember(&r, h) || g.PublicIn == s.scope && s.judge.decide(&r, s.judge.publicReasons(&r)).Allowed
+	if s.readsAsMember(&r, h) || s.readsAsGranted(&r, h) {
+		return true
+	}
+	return g.PublicIn == s.scope && s.judge.decide(&r, s.judge.publicReasons(&r)).Allowed
 }
 
 // hasHome reports whether the selection has the objects of an environment.

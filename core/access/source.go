@@ -28,6 +28,8 @@ type source struct {
 	reached *reachedScope
 	shared  *state.Rows[tenancy.Projection]
 	tuples  *state.Rows[tuple.Row]
+	// granted is set for the objects of a contract's grant.
+	granted *grantedSource
 	// group is the subject of the tuples, unless that is the principal.
 	group relation.Group
 	// id is the current object. typ is its type, if the order requires it.
@@ -57,12 +59,14 @@ func (s *source) next(g op.ObjectQuery) bool {
 }
 
 func (s *source) owned() bool {
-	return s.shared == nil && s.tuples == nil && s.imports == nil && s.reached == nil
+	return s.shared == nil && s.tuples == nil && s.imports == nil && s.reached == nil && s.granted == nil
 }
 
 // addReasons appends the access that the current row grants to its object.
 func (s *source) addReasons(why []op.Reason, h *objects.Header, v state.View, g *op.ObjectQuery) []op.Reason {
 	switch {
+	case s.granted != nil:
+		return s.granted.addReasons(why, h, v, g)
 	case s.group.ID != "" && !s.tuples.Row().Extends:
 		return why
 	case s.tuples != nil:
@@ -83,6 +87,9 @@ func (s *source) addReasons(why []op.Reason, h *objects.Header, v state.View, g 
 
 // typeIn returns the object type from an index key.
 func (s *source) typeIn(k key.Key) string {
+	if s.granted != nil {
+		return s.granted.Type
+	}
 	if s.shared == nil {
 		return objects.OwnedType(k)
 	}

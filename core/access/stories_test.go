@@ -27,6 +27,8 @@ func TestBranches(t *testing.T)       { playStories(t, "branches") }
 func TestEnvironments(t *testing.T)   { playStories(t, "environments") }
 func TestFiles(t *testing.T)          { playStories(t, "files") }
 func TestFormerAccess(t *testing.T)   { playStories(t, "former") }
+func TestGrants(t *testing.T)         { playStories(t, "grants") }
+func TestInherit(t *testing.T)        { playStories(t, "inherit") }
 func TestOffers(t *testing.T)         { playStories(t, "offers") }
 func TestOrganizations(t *testing.T)  { playStories(t, "organizations") }
 func TestPrincipals(t *testing.T)     { playStories(t, "principals") }

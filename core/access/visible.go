@@ -66,7 +66,11 @@ func (w *objectIterator) addSources() {
 			w.addImportsOfHeld(w.addScopes(held), held)
 		}
 	}
+
 	w.addOwnedAndTuples(orgs)
+	if !g.Owned {
+		w.addGranted()
+	}
 }
 
 // addOwnedAndTuples adds the sources for the objects that the principal owns, in the organizations

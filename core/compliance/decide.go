@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/objects/grants"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules"
 	"github.com/weir-store/weir/core/state"
@@ -77,10 +78,18 @@ func (c *checkRun) compareDecision(principal urn.ID, o *objects.Header) {
 	pairs := 0
 	want := referenceLevel(c.v, principal, o, c.v.At, &pairs)
 	c.Budget = max(c.Budget-comparisonCost-pairs/pairsPerRow, 0)
-	d := c.v.Authorizer.Decide(c.v.View, op.Request{Principal: principal, Action: "read", Target: op.Object(o.ID), Need: op.Read, Time: c.v.At, Past: true})
+
+	r := op.Request{Principal: principal, Action: "read", Target: op.Object(o.ID), Need: op.Read, Time: c.v.At, Past: true}
+	d := c.v.Authorizer.Decide(c.v.View, r)
 	if d.Level != want {
 		c.violation(o.ID, "%s should have the level %s on it, but the decision is %s", principal, want, d.Level)
 	}
+
+	if grants.Inherits(c.v, o.Type) { // only a list with through has such objects
+		r.OmitsInherited = true
+		d = c.v.Authorizer.Decide(c.v.View, r)
+	}
+
 	hasEnded := o.IsDraft() && o.Lifecycle != objects.Active
 	if (d.Allowed && !o.IsFile() && !hasEnded) != c.listed(principal, o) {
 		c.violation(o.ID, "for %s, the access decision (allowed: %t) and the list of visible objects differ", principal, d.Allowed)
@@ -127,6 +136,8 @@ type referenceQuery struct {
 	pairs *int
 	// branch is the environment of the draft whose original is the object, if any.
 	branch urn.ID
+	// heir is the query about an object that inherits access from this one, if any.
+	heir *referenceQuery
 }
 
 // referenceLevel computes the access level independently of core/access. It starts from the
@@ -141,23 +152,36 @@ func referenceLevelIn(v *op.View, principal urn.ID, o *objects.Header, at state.
 	if !ok || p.Lifecycle != identity.Active {
 		return op.None
 	}
-	q := referenceQuery{v, p, tenancy.SubjectOf(v, principal), o, at, false, "", pairs, branch}
+
+	q := referenceQuery{v, p, tenancy.SubjectOf(v, principal), o, at, false, "", pairs, branch, nil}
 	if o.IsFile() {
 		parent, ok := objects.Find(v, o.ParentID)
 		if !ok || parent.Lifecycle != objects.Active || p.IsConnector() {
 			return op.None
 		}
 		parent.Lifecycle = o.Lifecycle
-		q.file, q.object, o = o.ID, parent, parent
+		q.file = o.ID
+		q.object = parent
 	}
+
+	return q.level()
+}
+
+// level returns the level of an active principal on an object that is not a file.
+func (q *referenceQuery) level() op.Level {
+	v := q.View
+	p := q.principal
+	o := q.object
+
 	member := true
 	if o.OrgID != "" {
 		org, ok := tenancy.Find(v, o.OrgID)
 		if !ok || !org.Shares() {
 			return op.None
 		}
-		member = tenancy.Belongs(v, org, principal, at)
+		member = tenancy.Belongs(v, org, p.ID, q.at)
 	}
+
 	switch {
 	case q.denied(""):
 		return op.None
@@ -168,18 +192,23 @@ func referenceLevelIn(v *op.View, principal urn.ID, o *objects.Header, at state.
 		return op.None
 	case o.IsDraft():
 		original, ok := objects.Find(v, o.OriginalID)
-		if !ok || original.HomeID != "" || referenceLevelIn(v, principal, original, at, pairs, o.EnvironmentID()) == op.None {
+		if !ok || original.HomeID != "" || referenceLevelIn(v, p.ID, original, q.at, q.pairs, o.EnvironmentID()) == op.None {
 			return op.None
 		}
 		return q.homeLevel(member)
 	case o.HomeID != "":
 		return q.homeLevel(member)
-	case o.OwnerID == principal && member:
+	case o.OwnerID == p.ID && member:
 		return op.Own
 	case o.Lifecycle == objects.Tombstoned:
 		return op.None
 	}
-	best := q.tupleLevel()
+
+	best := max(q.inheritedLevel(), q.tupleLevel())
+	if member {
+		best = max(best, q.grantLevel())
+	}
+
 	for p := range tenancy.Shares(v, o.ID).Each {
 		if p.Live() && member {
 			best = max(best, q.projectionLevel(p))
@@ -317,6 +346,10 @@ func (q *referenceQuery) inOrg(home *tenancy.Header, m *tenancy.Membership) bool
 // denied reports whether a rule denies read access: for access through the given scope or, if it is
 // empty, in general.
 func (q *referenceQuery) denied(scope urn.ID) bool {
+	if q.deniedToHeir(scope) {
+		return true
+	}
+
 	targets := []struct{ kind, id string }{
 		{rules.TargetPrincipal, string(q.principal.ID)},
 		{rules.TargetObjectType, q.object.Type},

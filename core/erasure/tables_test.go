@@ -24,10 +24,10 @@ var undeclared = map[string]string{
 		retention_target retention_schedule purge_removal hold_departure file_retention secret_finding_object erasure_kept
 		stored_count stored_month stored_object stored_owner stored_owner_search stored_recount subscription subscription_period quota_notice usage_call
 		plugin_incidents plugin_changed listing_tally offer_block offer_block_count reference_usage cascade cascade_pending
-		branch_author branch_draft_count reference_build reference_renaming
+		branch_author branch_draft_count reference_build reference_renaming grant grant_build
 		stored_seat stored_seat_search usage_cut`,
 	"configuration of the cluster, or definitions without data": `
-		setting join_token member registry_custom issuer object_type limit tuple_rule role queue secret_policy audit_key audit_witness
+		grant_policy setting join_token member registry_custom issuer object_type limit tuple_rule role queue secret_policy audit_key audit_witness
 		audit_cosignature audit_hold audit_retention witnessed_log witnessed_checkpoint connector_identity key_epochs keyring_copy data_key
 		file_backend unique_constraint unique_enforced sealing key_rotation backup_schedule plan plan_version`,
 	"removed or encrypted with an object": `object_version tombstone content_key file_name file_content file_part upload unique_value reference`,

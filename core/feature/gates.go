@@ -500,6 +500,9 @@ const (
 	// FreezeStage refuses each command that changes a frozen organization, except declared ones. At earlier levels,
 	// only the handlers that check for it do.
 	FreezeStage Gate = 13
+	// Grants adds grants to the contracts of the cluster, and inherit to their references. At earlier levels, the data
+	// of an object give no access to it.
+	Grants Gate = 13
 	// HiddenConditions records the denial of a condition of object.modify that names a hidden path. At earlier levels,
 	// the receiving node refuses it before the log, and earlier releases evaluate it on the redacted content.
 	HiddenConditions Gate = 13

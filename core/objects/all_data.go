@@ -35,6 +35,8 @@ func (in *ListInput) CheckAllData() *fault.Fault {
 		return notWithAllData("scope_id")
 	case in.EnvironmentID != "":
 		return notWithAllData("environment_id")
+	case in.Through != "":
+		return notWithAllData("through")
 	}
 
 	return nil

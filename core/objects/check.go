@@ -175,6 +175,15 @@ func (c *Mutation) Subject() op.Subject {
 // Warn adds a sentence to the warning.
 func (c *Mutation) Warn(text string) { c.Warning = joinWarnings(c.Warning, text) }
 
+// WarnOf is Object.WarnOf for a check.
+func (c *Mutation) WarnOf(tx *op.Tx, reason string) error {
+	var o Object
+	err := o.WarnOf(tx, reason)
+	c.Warn(o.Warning)
+
+	return err
+}
+
 func joinWarnings(first, second string) string {
 	if first != "" && second != "" {
 		return first + "; " + second

@@ -74,7 +74,7 @@ var Count = op.NewQuery(Ops, op.Spec[CountInput, Counted]{
 	Name:    "count",
 	Summary: "Count the objects that you can see, and sum or group their data.",
 	Doc:     "A call with sum, min, max or avg omits the objects that are only offered to you, unless it names their scope or organization.",
-	Schema:  6,
+	Schema:  7,
 	Faults:  []fault.Code{fault.ValidationFailed, fault.NotFound},
 	Route:   "GET /v1/objects/count",
 	Access:  op.Publicly(op.Anyone("list"), func(in CountInput) op.PublicRead { return in.publicRead(in.Type) }),
@@ -155,7 +155,7 @@ func countByData(v *op.View, list *ListInput, in *CountInput) (Counted, error) {
 
 	out := Counted{Count: found.Count, Complete: !found.Incomplete, Measures: measuresOf(tally, tally.Total()), Warning: cmp.Or(q.Warning(), tally.Warning())}
 	out.OffersOmitted = q.offersOmitted
-	out.Warning = cmp.Or(list.PublicWarning(v), out.Warning)
+	out.Warning = cmp.Or(list.PublicWarning(v), list.ThroughWarning(v), out.Warning)
 	if hidden := q.Hidden(); len(hidden) > 0 {
 		out.Redacted = &hidden
 		out.Warning = cmp.Or(out.Warning, "a rule hides "+strings.Join(hidden, ", ")+" from you in some objects, "+

@@ -92,7 +92,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Object]]{
 	Name:     "list",
 	Summary:  "List, filter, sort and search the objects that you can see.",
 	Doc:      relatedDoc,
-	Schema:   8,
+	Schema:   9,
 	Faults:   []fault.Code{fault.ValidationFailed, fault.LimitExceeded, fault.NotFound},
 	Route:    "GET /v1/objects",
 	Access:   op.Publicly(op.Anyone("list"), func(in ListInput) op.PublicRead { return in.publicRead(in.Type) }),
@@ -126,7 +126,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Object]]{
 	}
 
 	page, err := q.list(b)
-	page.Warning = cmp.Or(in.PublicWarning(v), page.Warning)
+	page.Warning = cmp.Or(in.PublicWarning(v), in.ThroughWarning(v), page.Warning)
 
 	return page, err
 })

@@ -71,7 +71,7 @@ func (q *query) selectObjects(deleted search.Admission) Selection {
 	if q.parent != "" {
 		return selector.SelectFiles(q.v.Now, g, q.parent, deleted, q.IsAffectedBy)
 	}
-	return selector.Select(q.v.Now, g, q.in.ScopeID, deleted, q.IsAffectedBy)
+	return selector.Select(q.v.Now, q.withTargets(g), q.in.ScopeID, deleted, q.IsAffectedBy)
 }
 
 // HeadersAfter returns the stored headers of all objects and files after an ID, or all of them if it is empty.

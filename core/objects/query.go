@@ -17,20 +17,28 @@ type Where struct {
 	SearchIn      string `json:"search_in,omitempty" op:"query,max=4096" doc:"the paths to search, such as data.title"`
 	ScopeID       urn.ID `json:"scope_id,omitempty" op:"query,id=scp|org" doc:"only objects in this scope"`
 	EnvironmentID urn.ID `json:"environment_id,omitempty" op:"query,id=env" doc:"only the objects in this environment, and those shared into it; without it, objects in environments are omitted"`
+	Through       string `json:"through,omitempty" op:"query,max=8192" doc:"only the objects that you read because their reference with inherit names one of these objects; up to 200 IDs, with commas between them"`
 }
 
-// Check returns an error unless the caller can see the environment, if there is one.
+// Check returns an error if through is invalid, or if there is an environment that the caller cannot see.
 func (w Where) Check(v *op.View) error {
+	if f := w.checkThrough(); f != nil {
+		return f
+	}
+
 	if w.EnvironmentID == "" {
 		return nil
 	}
 	return state.Wired[Wiring](v).Homes.CheckHome(v, HomeOf(w.EnvironmentID))
 }
 
-// publicRead returns the objects of a type in the scope, if there is one. An environment is never public.
+// publicRead returns the targets, or the objects of a type in the scope. An environment is never public.
 func (w Where) publicRead(typ string) op.PublicRead {
 	if w.EnvironmentID != "" {
 		return op.PublicRead{}
+	}
+	if w.Through != "" {
+		return op.PublicThrough(w.Through)
 	}
 	return op.PublicRead{In: w.ScopeID, Target: op.NewObject(typ)}
 }
@@ -45,6 +53,8 @@ type query struct {
 	in *ListInput
 	// only restricts the query to some objects, unless it is nil.
 	only []urn.ID
+	// referred, unless nil, has the objects whose referrers the query counts. Those that inherit access count too.
+	referred *[]urn.ID
 	// parent is set for a query about the files of an object.
 	parent urn.ID
 	// withoutCache keeps the query from loading its objects into the cache.

@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/objects/search"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -52,8 +53,10 @@ func (r *relations) countReferrers(referrer search.Referrer, found map[urn.ID]*R
 	if len(found) == 0 {
 		return nil
 	}
+
+	referred := slices.Sorted(maps.Keys(found))
 	var ids []search.Value
-	for _, id := range slices.Sorted(maps.Keys(found)) {
+	for _, id := range referred {
 		ids = append(ids, search.Text(string(id)))
 	}
 
@@ -66,8 +69,16 @@ func (r *relations) countReferrers(referrer search.Referrer, found map[urn.ID]*R
 
 	in := r.list.within(referrer.Type)
 	v := withPublicIn(r.v, in.ScopeID)
+	var through *[]urn.ID
+	if state.Wired[Wiring](r.v).Inherits(r.v.Now, referrer.Type) {
+		through = &referred
+		v = r.v // the public access to the objects counts for their referrers
+	}
+
 	eachReference := func(note func(from search.ID, to *Referrers)) (uint64, error) {
-		return collect(v, in, referring, func(from search.ID, values []search.Value) (work int) {
+		q := &query{Query: referring, v: v, in: in, referred: through}
+
+		return q.collect(func(from search.ID, values []search.Value) (work int) {
 			for text := range distinctTexts(values) {
 				if to := found[urn.ID(text)]; to != nil {
 					note(from, to)

@@ -34,9 +34,10 @@ func (q *query) runSubquery(s *search.Subquery) error {
 	if s.Owned {
 		in.OwnedOnly, in.ScopeID = true, ""
 	}
+
 	v := withPublicIn(q.v, in.ScopeID)
 	q.collected = append(q.collected, s.Size)
-	count, err := collect(v, in, s.Query, s.Collect, q.collected...)
+	count, err := (&query{Query: s.Query, v: v, in: in, collected: q.collected}).collect(s.Collect)
 	if f := s.Exceeded(); f != nil {
 		return f
 	}
@@ -49,11 +50,9 @@ func (q *query) runSubquery(s *search.Subquery) error {
 }
 
 // collect passes the selected values of all matching objects to a function, and returns their number. It omits offered objects, so that a
-// stranger cannot change the answer. It must not be called during another run. collected is as in query.
-func collect(
-	v *op.View, in *ListInput, matching search.Query, each func(search.ID, []search.Value) int, collected ...func() int,
-) (uint64, error) {
-	q := &query{Query: matching, v: v.WithoutOffers(), in: in, collected: collected}
+// stranger cannot change the answer. It must not be called during another run.
+func (q *query) collect(each func(search.ID, []search.Value) int) (uint64, error) {
+	q.v = q.v.WithoutOffers()
 	found, err := q.run(search.Options{Count: true, Collect: each})
 	if err == nil && found.Incomplete {
 		return 0, tooMuch()

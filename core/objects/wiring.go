@@ -42,6 +42,10 @@ type Wiring struct {
 	ListsAreStrict  func(v *op.View, typ string) bool
 	// RenamedFields returns the renamed fields of a type.
 	RenamedFields func(v state.View, typ string) rename.Fields
+	// Inherits reports whether a type has a reference with inherit.
+	Inherits func(v state.View, typ string) bool
+	// ThroughWarning returns the warning for a list with through, of a type or of all; empty if it needs none.
+	ThroughWarning func(v state.View, typ string) string
 	// OrgOfKey returns the organization whose imports a key seals.
 	OrgOfKey func(v state.View, ref string) urn.ID
 }

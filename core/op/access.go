@@ -82,6 +82,8 @@ type Request struct {
 	Blocks bool
 	// OmitsOffers leaves out all offers; see View.OmitsOffers.
 	OmitsOffers bool
+	// OmitsInherited leaves out the access that references with inherit give.
+	OmitsInherited bool
 	// PublicIn is the scope whose public access counts, or AnyScope. No public access counts if it is empty.
 	PublicIn urn.ID
 	// HiddenScopes are the scopes whose members get nothing from a share into them, since the answer goes to a stranger.
@@ -108,6 +110,8 @@ const (
 	ViaRelationship = "relationship"
 	// ViaTuple is a relationship tuple whose relation is a role.
 	ViaTuple = "tuple"
+	// ViaGrant is a grant of a contract to the principals that the data of the object name.
+	ViaGrant = "grant"
 	// ViaConnector is the access of a connector's principal to the objects in its outgoing scope.
 	ViaConnector = "connector"
 	// ViaPublic is the access to the objects in a public scope, which needs no grant.
@@ -118,7 +122,7 @@ const (
 // restriction in Cut.
 type Reason struct {
 	// Via is one of the constants above.
-	Via string `json:"via" doc:"ownership, membership, hierarchy, permission, self, relationship, tuple, connector or public"`
+	Via string `json:"via" doc:"ownership, membership, hierarchy, permission, self, relationship, tuple, grant, connector or public"`
 	// ScopeID is the scope of the membership. FromScopeID is the scope that the object is shared
 	// into, if that is an ancestor of ScopeID.
 	ScopeID     urn.ID `json:"scope_id,omitempty" doc:"the scope of the membership that grants, or the public scope"`
@@ -126,6 +130,8 @@ type Reason struct {
 	Role        string `json:"role,omitempty" doc:"the role of the membership, or the relation of the tuple"`
 	TupleID     urn.ID `json:"tuple_id,omitempty" doc:"the tuple that grants"`
 	Audience    string `json:"audience,omitempty" doc:"for public access, who has it: all users or anyone"`
+	Grant       string `json:"grant,omitempty" doc:"the name of the contract's grant that gives the object to the principal or to the scope"`
+	ThroughID   urn.ID `json:"through_id,omitempty" doc:"the target of a reference with inherit; the other fields then describe the access to that object"`
 	// MembershipID and ProjectionID identify the rows that grant, and thereby their audit entries.
 	MembershipID urn.ID `json:"membership_id,omitempty" doc:"the membership that grants"`
 	ProjectionID urn.ID `json:"projection_id,omitempty" doc:"the share of the object into the scope"`

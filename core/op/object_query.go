@@ -35,6 +35,10 @@ type ObjectQuery struct {
 	Drafts bool
 	// BranchID is the scope of the branch that the call is in. Its new objects count too, unless the query names a scope or an environment.
 	BranchID urn.ID
+	// Through adds the objects that inherit access from these, unless it is nil. With OnlyThrough, the query selects
+	// no others. Both count only for objects.Selector.
+	Through     *[]urn.ID
+	OnlyThrough bool
 	// ByType orders by type, then by id. Reverse reverses the order.
 	ByType, Reverse bool
 	// After is the last object of the previous page; empty for the first page.

@@ -28,7 +28,12 @@ type PublicRead struct {
 	Target Target
 	// ModelKey is the filter of a call that names its scopes by their keys. One of them then replaces In for a Visitor.
 	ModelKey string
+	// Through is the parameter of a call that reads through some objects. One of them then replaces Target.
+	Through string
 }
+
+// PublicThrough returns the PublicRead of a call with the parameter through.
+func PublicThrough(targets string) PublicRead { return PublicRead{In: AnyScope, Through: targets} }
 
 // PublicObject returns the PublicRead of a call that names an object.
 func PublicObject(id urn.ID) PublicRead { return PublicRead{In: AnyScope, Target: Object(id)} }
@@ -66,6 +71,9 @@ func PublicReadIn(input canon.Value) PublicRead {
 	}
 	if filter, _ := input.Get("model_key"); filter.Text != "" {
 		return PublicRead{In: AnyScope, ModelKey: filter.Text}
+	}
+	if targets, _ := input.Get("through"); targets.Text != "" {
+		return PublicThrough(targets.Text)
 	}
 	scope, _ := input.Get("scope_id")
 	return PublicRead{In: urn.ID(scope.Text), Target: NewObject("")}

@@ -12,6 +12,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/objects/grants"
 	"github.com/weir-store/weir/core/objects/references"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -306,8 +307,11 @@ func (s *selector) next(at position) *Selection {
 		if hasRoot && s.isCascaded(c) { // its earlier changes can be undone only once this call has restored it
 			break
 		}
+
 		hasRoot = hasRoot || c.hasCascade
-		content, reversals, keys = content+s.size(c), reversals+s.reversals(c), keys+s.referenceKeys(c)
+		content += s.size(c)
+		reversals += s.reversals(c)
+		keys += s.referenceKeys(c) + grants.Keys(s.view.Now, c.id)
 		isFull := content > maxContent || reversals > maxReversals || keys > maxReferenceKeys
 		if entities == 0 || c.merge != 0 && c.merge == first { // the limits of a merge leave room for its rollback
 			isFull = false

@@ -216,3 +216,13 @@ func (in *ListInput) listKeyed(v *op.View) op.Page[Scope] {
 
 	return op.PageBy(slices.Values(all), in.Paging, show, func(h *Header) op.Cursor { return op.Cursor(h.ID) })
 }
+
+// FindInModel returns the scope that has a model_key, given that key or its ID.
+func FindInModel(v state.View, name string) (*Header, bool) {
+	if id := urn.ID(name); urn.IsValid(id, urn.PrefixScope) {
+		h, ok := Find(v, id)
+		return h, ok && h.ModelKey != ""
+	}
+
+	return byModelKey.Find(v, name)
+}

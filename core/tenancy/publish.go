@@ -75,6 +75,11 @@ func (h *Header) checkMoreReaders(tx *op.Tx) *fault.Fault {
 	case h.ConnectorID() != "":
 		return cannotPublish("the scopes of a connector cannot be public").With("connector_id", string(h.ConnectorID()))
 	}
+
+	if state.Wired[Wiring](tx).HasGranted(tx, h.ID) {
+		return cannotPublish(hasGranted)
+	}
+
 	// The share of a deleted object counts, since a restore brings it back.
 	for p := range state.ChargeLeftovers(tx, byType.Under(tx, h.ID)) {
 		switch object, ok := objects.Find(tx, p.ObjectID); {
@@ -88,6 +93,9 @@ func (h *Header) checkMoreReaders(tx *op.Tx) *fault.Fault {
 	}
 	return nil
 }
+
+var hasGranted = fault.Reason("scope-has-granted", "a grant of a contract gives objects to the scope, which were "+
+	"written for fewer readers; remove the grant first and add it again afterwards, or make a new scope public")
 
 func cannotPublish(detail string) *fault.Fault {
 	return fault.New(fault.PreconditionFailed, "%s", detail).At(fault.Item{Pointer: "/public", Code: string(fault.PreconditionFailed), Detail: detail})

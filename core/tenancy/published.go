@@ -24,12 +24,22 @@ func Published(v state.View, object urn.ID) iter.Seq[*Projection] {
 	return state.ChargeLeftovers(v, byPublished.Under(v, object))
 }
 
-// IsPublished reports whether an object, or the object of a file, is shared into a public scope. It may be deleted.
+// IsPublished reports whether an object, or the object of a file, is in a public scope by a share or by its data. It
+// may be deleted.
 func IsPublished(v state.View, h *objects.Header) bool {
-	return state.Any(Published(v, cmp.Or(h.ParentID, h.ID)), func(p *Projection) bool {
+	shared := state.Any(Published(v, cmp.Or(h.ParentID, h.ID)), func(p *Projection) bool {
 		scope, ok := Find(v, p.ScopeID)
 		return ok && scope.Readers != ""
 	})
+	if shared {
+		return true
+	}
+
+	if parent, ok := objects.Find(v, h.ParentID); ok {
+		h = parent
+	}
+
+	return state.Wired[Wiring](v).PublishedByData(v, h)
 }
 
 // Moderates reports whether a principal other than the owner of an object is a member of a scope in which its share is Moderated.
@@ -111,6 +121,18 @@ func CheckPublicOffer(tx *op.Tx, c *objects.Mutation) error {
 	if h := c.After; h.OwnerID != c.Before.OwnerID && IsPublished(tx, h) && !h.Accepted(tx, tx.Time()) {
 		return fault.New(fault.PreconditionFailed, "%s", offeredInPublic).With("object_id", string(h.ID))
 	}
+	return nil
+}
+
+var publishesOffered = fault.Reason("object-offered-not-published",
+	"this would publish an object that its new owner has not accepted; wait until the offer is answered")
+
+// CheckPublishing refuses a write whose data have published an object that is only offered to its owner.
+func CheckPublishing(tx *op.Tx, h *objects.Header) error {
+	if !h.Accepted(tx, tx.Time()) && IsPublished(tx, h) {
+		return fault.New(fault.PreconditionFailed, "%s", publishesOffered)
+	}
+
 	return nil
 }
 

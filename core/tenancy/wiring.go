@@ -1,6 +1,7 @@
 package tenancy
 
 import (
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -22,6 +23,10 @@ type Wiring struct {
 	OutgoingWarning func(tx *op.Tx, p *Projection) string
 	// Withdrawn is called when an object leaves the outgoing scope of a connector: its projection ends, or it is deleted.
 	Withdrawn func(tx *op.Tx, outgoing urn.ID)
+	// PublishedByData reports whether a grant gives an object to a public scope, or it inherits access from a
+	// published object. HasGranted reports whether a grant may give any object to a scope.
+	PublishedByData func(v state.View, h *objects.Header) bool
+	HasGranted      func(v state.View, scope urn.ID) bool
 }
 
 // notifyEnd schedules Wiring.MembershipEnded.

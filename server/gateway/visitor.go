@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
@@ -51,13 +52,27 @@ func admitVisitor(s *openState, q *query, invalid error) error {
 	}
 
 	v.PublicIn = read.In
-	d := v.Decide("read", op.Read, read.Target)
+	d := decideForVisitor(&v, read)
 	if !d.Allowed {
 		return op.CredentialRequired()
 	}
 	i := slices.IndexFunc(d.Reasons, func(way op.Reason) bool { return way.Level >= op.Read })
 	q.call.Queue = scopeTenant + string(d.Reasons[i].ScopeID)
 	return invalid
+}
+
+// decideForVisitor decides about the target of a public read, or about the first readable one of several.
+func decideForVisitor(v *op.View, read op.PublicRead) (d op.Decision) {
+	if read.Through == "" {
+		return v.Decide("read", op.Read, read.Target)
+	}
+
+	targets, _ := objects.ParseThrough(read.Through) // an invalid input names nothing
+	for i := 0; i < len(targets) && !d.Allowed; i++ {
+		d = v.Decide("read", op.Read, op.Object(targets[i]))
+	}
+
+	return d
 }
 
 // visitorNames returns the names under which the downloads of a visitor count: its network, and the tenant of its scope.

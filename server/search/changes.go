@@ -4,6 +4,7 @@ import (
 	"iter"
 
 	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/objects/grants"
 	"github.com/weir-store/weir/core/objects/search"
 	"github.com/weir-store/weir/core/rules"
 	"github.com/weir-store/weir/core/urn"
@@ -56,7 +57,7 @@ func (c *Cache) route(w *storage.Write, revision uint64) {
 	tail := len(w.Key) - len(search.ID{})
 
 	switch key.SpaceID(w.Key) {
-	case key.ObjectOwner.ID, key.ObjectOrg.ID, key.ProjectionType.ID, objects.ParentSpace.ID:
+	case key.ObjectOwner.ID, key.ObjectOrg.ID, key.ProjectionType.ID, objects.ParentSpace.ID, grants.ReceiverSpace.ID:
 		if s := c.shards[string(w.Key[:tail])]; s != nil {
 			c.move(s, search.ID(w.Key[tail:]), !w.Delete, revision)
 		}

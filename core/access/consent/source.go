@@ -17,6 +17,7 @@ const (
 	KindReference    = "reference"
 	KindOwnership    = "ownership"
 	KindInvitation   = "invitation"
+	KindGrant        = "grant"
 	KindBlock        = "block"
 )
 
@@ -25,12 +26,12 @@ const Entity = "offer"
 
 // Offer is a grant that its receiver has not accepted, a pending invitation, or a block.
 type Offer struct {
-	ID             urn.ID     `json:"id" doc:"ID of the offered membership, relationship, relation tuple, reference, invitation, object or secret; or of the block"`
-	Kind           string     `json:"kind" doc:"membership, relationship, reference, ownership, invitation or block; a relation tuple has the kind relationship"`
+	ID             urn.ID     `json:"id" doc:"ID of the offered membership, relationship, relation tuple, reference, invitation, object, secret or grant; or of the block"`
+	Kind           string     `json:"kind" doc:"membership, relationship, reference, ownership, invitation, grant or block; a relation tuple has the kind relationship"`
 	ReceiverID     urn.ID     `json:"receiver_id" doc:"you, or a group that you administer"`
 	TargetID       urn.ID     `json:"target_id" doc:"the organization, scope, group, object or secret that the offer is about; for a block, the giver"`
 	TargetName     string     `json:"target_name,omitempty" doc:"its name, or the type of an object; the giver chose this text"`
-	Role           string     `json:"role,omitempty" doc:"the role or relation"`
+	Role           string     `json:"role,omitempty" doc:"the role, the relation, or the name of the grant"`
 	OrgID          urn.ID     `json:"org_id,omitempty" doc:"the organization that the target is or belongs to"`
 	OfferedBy      urn.ID     `json:"offered_by" doc:"the principal that made the offer"`
 	OfferedByActor urn.ID     `json:"offered_by_actor,omitempty" doc:"the agent or impersonator that acted for offered_by, if any"`
@@ -55,6 +56,8 @@ func (Offer) TableColumns() []string {
 type Source struct {
 	// Prefix begins the IDs of the offers.
 	Prefix string
+	// Kind is that of all offers. It is needed only if another source has the same prefix.
+	Kind string
 	// Candidates returns IDs in ascending order, after a given one. Every offer to the receiver is among them.
 	Candidates func(v state.View, receiver, after urn.ID) iter.Seq[urn.ID]
 	// Find returns an offer that is still open: its grant has not ended and is not accepted. It leaves OfferedByName empty.
@@ -66,9 +69,75 @@ type Source struct {
 	Accept, Decline func(tx *op.Tx, o Offer) error
 }
 
-// Sources returns the sources that layers have declared with op.Declare, ordered by prefix.
-func Sources(v state.View) []Source {
-	return slices.SortedFunc(op.Declared[Source](v), func(a, b Source) int { return strings.Compare(a.Prefix, b.Prefix) })
+// Sources returns the sources that layers have declared with op.Declare, one for each prefix, in order.
+func Sources(v state.View) (all []Source) {
+	byPrefix := func(a, b Source) int { return strings.Compare(a.Prefix, b.Prefix) }
+	for _, s := range slices.SortedStableFunc(op.Declared[Source](v), byPrefix) {
+		if last := len(all) - 1; last >= 0 && all[last].Prefix == s.Prefix {
+			all[last] = join(all[last], s)
+		} else {
+			all = append(all, s)
+		}
+	}
+
+	return all
+}
+
+// mergedCandidates is the number of IDs that a joined source reads ahead.
+const mergedCandidates = 100
+
+func readAhead(ids iter.Seq[urn.ID]) (first []urn.ID) {
+	for id := range ids {
+		if first = append(first, id); len(first) == mergedCandidates {
+			break
+		}
+	}
+
+	return first
+}
+
+// join returns a source with the offers of two that have the same prefix.
+func join(a, b Source) Source {
+	find := func(v *op.View, id urn.ID) (Offer, bool) {
+		if o, ok := a.Find(v, id); ok {
+			return o, true
+		}
+
+		return b.Find(v, id)
+	}
+
+	owner := func(o Offer) *Source {
+		if o.Kind == a.Kind {
+			return &a
+		}
+
+		return &b
+	}
+
+	candidates := func(v state.View, receiver, after urn.ID) iter.Seq[urn.ID] {
+		return func(yield func(urn.ID) bool) {
+			for last := after; ; {
+				some := readAhead(a.Candidates(v, receiver, last))
+				some = append(some, readAhead(b.Candidates(v, receiver, last))...)
+				slices.Sort(some)
+				if len(some) == 0 {
+					return
+				}
+
+				for _, last = range some[:min(len(some), mergedCandidates)] {
+					if !yield(last) {
+						return
+					}
+				}
+			}
+		}
+	}
+
+	return Source{
+		Prefix: a.Prefix, Candidates: candidates, Find: find,
+		Accept:  func(tx *op.Tx, o Offer) error { return owner(o).Accept(tx, o) },
+		Decline: func(tx *op.Tx, o Offer) error { return owner(o).Decline(tx, o) },
+	}
 }
 
 // Indexed returns Source.Candidates for an index whose keys consist of the receiver and the ID of the offer.

@@ -5,6 +5,7 @@ import (
 	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/objects/grants"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/share"
@@ -38,6 +39,7 @@ var _ = op.Declare(Ops, consent.Source{
 		if err := h.Accept(tx); err != nil {
 			return err
 		}
+		grants.SuspendAllOf(tx, h, "")
 		if endGrants(tx, o.ID, "") {
 			return nil
 		}
@@ -47,14 +49,19 @@ var _ = op.Declare(Ops, consent.Source{
 	Decline: func(tx *op.Tx, o consent.Offer) error {
 		h, _ := objects.Find(tx, o.ID)
 		previous := access.ReturnsTo(tx.View(), h)
-		switch {
-		case previous == "":
+		if previous == "" {
 			h.Delete(tx, "declined")
-		case endGrants(tx, o.ID, previous):
+			return nil
+		}
+
+		if endGrants(tx, o.ID, previous) {
 			h.Return(tx, previous, "")
-		default: // the previous owner must not take the remaining grants for its own
+		} else { // the previous owner must not take the remaining grants for its own
 			h.Return(tx, previous, consent.Reoffered(tx, previous, h.OrgID))
 		}
+
+		grants.SuspendAllOf(tx, h, previous)
+
 		return nil
 	},
 })

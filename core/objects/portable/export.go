@@ -67,7 +67,7 @@ func (ExportedVersion) ListsAllData() {}
 // Export returns the objects that the caller can read, as of one revision.
 var Export = op.NewQuery(objects.Ops, op.Spec[ExportInput, op.Page[ExportedVersion]]{
 	Name:    "export",
-	Schema:  4,
+	Schema:  5,
 	Summary: "List versions of the objects that you can see, as of one revision.",
 	Doc: "The versions are in order of ID and number. All pages have the data of the first page's revision, but the rights of the moment: " +
 		"an object that you can no longer read is left out. To write a file, use weir export.",

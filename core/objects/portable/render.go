@@ -39,7 +39,7 @@ func (FilePart) ListsAllData() {}
 // Render writes the pages of objects.List as a file, for clients that do not have the code of weir export.
 var Render = op.NewComposite(Ops, op.Spec[RenderInput, op.Page[FilePart]]{
 	Name:    "render",
-	Schema:  2,
+	Schema:  3,
 	Summary: "List objects as the parts of a CSV or JSON file, as of one revision.",
 	Doc: "Each page has one part, and the texts of all pages in their order are the file. CSV has the form of weir export --fields. " +
 		"The node calls object.list with your credential, so a key needs that permission scope too. " +

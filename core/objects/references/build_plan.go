@@ -6,6 +6,7 @@ import (
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/backfill"
+	"github.com/weir-store/weir/core/objects/grants"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/registry/contract"
 	"github.com/weir-store/weir/core/state"
@@ -36,7 +37,11 @@ type Work interface {
 }
 
 // Turns selects the builds in turn. The zero value is ready.
-type Turns struct{ backfill.Turns }
+type Turns struct {
+	references, grants backfill.Turns
+	// grantsFirst alternates, so that neither kind waits for the end of the other.
+	grantsFirst bool
+}
 
 // Next returns the work whose turn it is; false if there is none. Renamings come first, since builds wait for them.
 func (t *Turns) Next(v state.View) (Work, bool) {
@@ -44,7 +49,25 @@ func (t *Turns) Next(v state.View) (Work, bool) {
 		return r, true
 	}
 
-	return unfinished.Next(v, &t.Turns)
+	t.grantsFirst = !t.grantsFirst
+	if _, others := state.First(running.Under(v)); t.grantsFirst || !others {
+		if b, ok := grants.Unfinished.Next(v, &t.grants); ok {
+			return grantBuild{b}, true
+		}
+	}
+
+	return unfinished.Next(v, &t.references)
+}
+
+// grantBuild is the Work for the grants and the reference with inherit of a type.
+type grantBuild struct{ *grants.Build }
+
+func (grantBuild) Tenant() urn.ID { return "" }
+
+func (b grantBuild) Plan(v *op.View) (BuildInput, error) {
+	step, contractID, err := b.Build.Plan(v)
+
+	return BuildInput{ContractID: contractID, Version: b.Version, Grants: step}, err
 }
 
 // Tenant returns the organization of the contract; empty for the cluster.

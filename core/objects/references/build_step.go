@@ -6,6 +6,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/objects/grants"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/registry/contract"
 	"github.com/weir-store/weir/core/state"
@@ -24,6 +25,8 @@ type BuildInput struct {
 
 	Items []BuildItem `json:"items,omitempty" op:"max=500" doc:"the objects that get links"`
 	Counters
+
+	Grants *grants.Step `json:"grants,omitempty" op:"schema=2,since=13" doc:"a step for grants and inherit, in place of the other fields"`
 }
 
 // BuildItem has the values of one object that a step links.
@@ -41,12 +44,18 @@ var linksStay = fault.Reason("reference-build-final", "a build changes no object
 var BuildStep = op.NewCommand(contract.Ops, op.Spec[BuildInput, op.Nothing]{
 	Name:    "build",
 	Since:   feature.ReferenceOptions,
-	Summary: "Apply a reference to some existing objects.",
+	Schema:  2,
+	Summary: "Apply a reference or a grant to some existing objects.",
 	Access:  op.Internal("update"),
 	Example: BuildInput{ContractID: "ctr_01890a5d0c1e7000a000000000000001", Path: "data.customer", Version: 1},
 	Undo:    op.Final(linksStay),
 	Growth:  true,
 }, func(tx *op.Tx, in BuildInput) (op.Nothing, error) {
+	if in.Grants != nil {
+		in.Grants.Apply(tx)
+		return op.Nothing{}, nil
+	}
+
 	if in.Path == "" {
 		continueRenaming(tx, in.ContractID)
 		return op.Nothing{}, nil

@@ -68,6 +68,9 @@ func (x *comparison) question(more ...string) op.Question {
 	}
 	for _, d := range x.declared {
 		about = append(about, d.Path, d.Type, d.OnDelete, strconv.FormatBool(d.Owned))
+		if d.Inherits() {
+			about = append(about, "inherit")
+		}
 		if d.Aliases != nil {
 			about = append(about, rename.Field(d.Aliases).Key())
 		}
@@ -139,6 +142,10 @@ func checkValues(d *contract.Declared, all, added []contract.Occurrence) *fault.
 	for _, value := range added {
 		if value.InList && d.OnDelete == contract.Cascade {
 			return &fault.Item{Pointer: value.Pointer, Code: contract.CodeReference, Detail: "must not be in a list, since the reference has on_delete cascade"}
+		}
+		if value.InList && d.Inherits() {
+			const detail = "must not be in a list, since the reference has inherit"
+			return &fault.Item{Pointer: value.Pointer, Code: contract.CodeReference, Detail: detail}
 		}
 		if value.ID() == "" {
 			return new(d.Violation(value.Pointer))

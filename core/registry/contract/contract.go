@@ -74,6 +74,8 @@ type Content struct {
 	Label    []string `cbor:"20,keyasint,omitempty" json:"label,omitempty" doc:"the paths of the fields by which tables, pickers and diffs show an object"`
 	ModelKey string   `cbor:"21,keyasint,omitempty" json:"model_key,omitempty" doc:"the key of the contract in the model of an application; absent if it has none"`
 
+	Grants map[string]DataGrant `cbor:"22,keyasint,omitempty" json:"grants,omitempty" doc:"the access that the data of each object give, by name"`
+
 	Renamed map[string]string `cbor:"18,keyasint,omitempty" json:"renamed,omitempty" doc:"the new path of each renamed field, by its old path; guards cover both"`
 	// RenamedFields are the fields that Renamed describes.
 	RenamedFields rename.Fields `cbor:"28,keyasint,omitempty" json:"-"`

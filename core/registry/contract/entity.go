@@ -66,6 +66,9 @@ func revert(tx *op.Tx, now, was *Contract) error {
 	if err := now.checkBuilds(tx, content); err != nil {
 		return err
 	}
+	if err := now.checkOpenings(tx, "rollback", &content); err != nil {
+		return err
+	}
 	now.appendVersion(tx, content)
 	return nil
 }

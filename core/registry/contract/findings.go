@@ -23,6 +23,12 @@ type Wiring struct {
 	FollowBuilds func(tx *op.Tx, before, after *Contract)
 	// Progress returns the build of such a reference, as the caller may see it.
 	Progress func(v *op.View, d *Declared, withCounters bool) *ReferenceBuild
+	// FollowOpenings starts and ends the access that grants and inherit give, after a new version was stored.
+	FollowOpenings func(tx *op.Tx, before, after *Contract)
+	// OpeningProgress returns the build of an Opening; nil if it is not in effect.
+	OpeningProgress func(v state.View, typ, name string) *ReferenceBuild
+	// ChainedType returns the type that would make a chain with a reference with inherit; empty if there is none.
+	ChainedType func(v state.View, typ, target string) string
 }
 
 // examinedBytes is the part of pageBytes that the findings of one contract take, since they read further rows.

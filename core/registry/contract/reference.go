@@ -38,11 +38,12 @@ type ObjectReference struct {
 	// FirstPath is the path in that version, if the reference has since moved to another path of a renamed field.
 	FirstPath string `cbor:"16,keyasint,omitempty" json:"-"`
 
-	// Existing and AllReferrers are stored as true or nil. In an input, nil keeps the stored value.
+	// Existing, AllReferrers and Inherit are stored as true or nil. In an input, nil keeps the stored value.
 	Existing     *bool `cbor:"7,keyasint,omitempty" json:"existing,omitempty" doc:"apply the reference to existing objects too, in the background; a cascade needs the permission data.write; absent keeps the stored value"`
 	AllReferrers *bool `cbor:"8,keyasint,omitempty" json:"all_referrers,omitempty" doc:"restrict also counts the referrers in the organization that the deleter cannot read; only in contracts of the cluster; absent keeps the stored value"`
+	Inherit      *bool `cbor:"9,keyasint,omitempty" json:"inherit,omitempty" doc:"each principal that reads the target also reads the referrer; for one reference of a contract of the cluster, with the permission data.read; absent keeps the stored value"`
 
-	Build *ReferenceBuild `cbor:"-" json:"build,omitempty" doc:"the progress of existing, in the newest version; an input ignores it"`
+	Build *ReferenceBuild `cbor:"-" json:"build,omitempty" doc:"the progress of existing and inherit, in the newest version; an input ignores it"`
 }
 
 // Declared is a reference with its contract.
@@ -89,7 +90,7 @@ func (c *Contract) nextReferences(in SetInput, renames ...rename.Fields) (next [
 		}
 	}
 
-	return next, nil
+	return next, c.checkInherit(in, next, schema)
 }
 
 func (r *ObjectReference) declaresAlike(other ObjectReference) bool {

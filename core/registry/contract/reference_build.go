@@ -150,10 +150,10 @@ func (c *Contract) hasBuilds() bool {
 	return slices.ContainsFunc(c.References, ObjectReference.CoversExisting)
 }
 
-// withBuilds returns the contract with the progress of its references. Builds have no history, so earlier versions and
+// withBuilds returns the contract with the progress of its builds. Builds have no history, so earlier versions and
 // earlier states have none.
 func (c Contract) withBuilds(v *op.View, withCounters bool) Contract {
-	if !c.hasBuilds() || v.Past() {
+	if (!c.hasBuilds() && c.Openings() == nil) || v.Past() {
 		return c
 	}
 
@@ -161,19 +161,44 @@ func (c Contract) withBuilds(v *op.View, withCounters bool) Contract {
 		return c
 	}
 
+	wiring := state.Wired[Wiring](v.Now)
 	c.References = slices.Clone(c.References) // the row is cached
 	for i := range c.References {
-		if r := &c.References[i]; r.CoversExisting() {
-			r.Build = state.Wired[Wiring](v.Now).Progress(v, new(c.Declare(v, *r)), withCounters)
+		r := &c.References[i]
+		if r.CoversExisting() {
+			r.Build = wiring.Progress(v, new(c.Declare(v, *r)), withCounters)
 		}
+
+		if r.Inherits() {
+			r.Build = unready(r.Build, wiring.OpeningProgress(v.Now, c.Type, ""))
+		}
+	}
+
+	c.Grants = maps.Clone(c.Grants)
+	for _, name := range slices.Sorted(maps.Keys(c.Grants)) {
+		g := c.Grants[name]
+		g.Build = wiring.OpeningProgress(v.Now, c.Type, name)
+		c.Grants[name] = g
 	}
 
 	return c
 }
 
+// unready returns the first of two builds, unless only the second one is not ready. Both can be nil.
+func unready(first, second *ReferenceBuild) *ReferenceBuild {
+	if first == nil || (first.Status == BuildReady && second != nil && second.Status != BuildReady) {
+		return second
+	}
+
+	return first
+}
+
 // IsBuilding reports whether an output shows a build that has not ended.
 func (c *Contract) IsBuilding() bool {
-	return slices.ContainsFunc(c.References, func(r ObjectReference) bool {
-		return r.Build != nil && r.Build.Status == BuildRunning
-	})
+	runs := func(b *ReferenceBuild) bool { return b != nil && b.Status == BuildRunning }
+
+	return slices.ContainsFunc(c.References, func(r ObjectReference) bool { return runs(r.Build) }) ||
+		slices.ContainsFunc(slices.Sorted(maps.Keys(c.Grants)), func(name string) bool {
+			return runs(c.Grants[name].Build)
+		})
 }

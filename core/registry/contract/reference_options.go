@@ -2,7 +2,11 @@ package contract
 
 import (
 	"cmp"
+	"slices"
+	"strconv"
+	"strings"
 
+	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
@@ -17,6 +21,9 @@ func (r ObjectReference) CoversExisting() bool { return optional.Or(r.Existing, 
 // CountsAllReferrers reports whether the reference has all_referrers: true.
 func (r ObjectReference) CountsAllReferrers() bool { return optional.Or(r.AllReferrers, false) }
 
+// Inherits reports whether the reference has inherit: true.
+func (r ObjectReference) Inherits() bool { return optional.Or(r.Inherit, false) }
+
 // prepareOptions keeps members out of the log that a node of an earlier release would refuse. The pipeline checks the
 // feature level only for the members of the input itself.
 func prepareOptions(env op.Env, references []ObjectReference) error {
@@ -24,7 +31,7 @@ func prepareOptions(env op.Env, references []ObjectReference) error {
 	for i := range references {
 		r := &references[i]
 		r.Build = nil
-		given = given || r.Existing != nil || r.AllReferrers != nil
+		given = given || r.Existing != nil || r.AllReferrers != nil || r.Inherit != nil
 	}
 
 	if !given {
@@ -32,7 +39,7 @@ func prepareOptions(env op.Env, references []ObjectReference) error {
 	}
 
 	return op.Inspect(env, func(v *op.View) error {
-		const name = "a reference with existing or all_referrers"
+		const name = "a reference with existing, all_referrers or inherit"
 		return system.CheckLevel(v, name, feature.ReferenceOptions.Level()).ErrorOrNil()
 	})
 }
@@ -50,6 +57,26 @@ func (r *ObjectReference) setOptions(at string, was *ObjectReference, org urn.ID
 
 	r.Existing = onlyTrue(cmp.Or(r.Existing, was.Existing))
 	r.AllReferrers = onlyTrue(cmp.Or(r.AllReferrers, was.AllReferrers))
+	r.Inherit = onlyTrue(cmp.Or(r.Inherit, was.Inherit))
+
+	return nil
+}
+
+// checkInherit validates inherit in the next references, which have the order of the input.
+func (c *Contract) checkInherit(in SetInput, next []ObjectReference, schema canon.Value) *fault.Fault {
+	for i, r := range next {
+		at := "/references/" + strconv.Itoa(i) + "/inherit"
+		marksList := !strings.Contains(r.Path, "`") && strings.Contains(in.References[i].Path, "[")
+		switch {
+		case !r.Inherits():
+		case c.OrgID != "":
+			return fault.Invalid(at, "is only for contracts of the cluster; ask a cluster administrator")
+		case marksList || hasList(schema, r.Names):
+			return fault.Invalid(at, "cannot be set for a path that steps into a list")
+		case slices.ContainsFunc(next[:i], ObjectReference.Inherits):
+			return fault.Invalid(at, "can be set for only one reference of a type")
+		}
+	}
 
 	return nil
 }

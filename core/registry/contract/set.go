@@ -38,6 +38,8 @@ type SetInput struct {
 
 	Renamed map[string]string `json:"renamed,omitzero" op:"schema=5,since=13" doc:"up to 64 renamed fields, from the old path to the new one, as in {\"data.phone\":\"data.mobile\"}; guards then cover both; only for the cluster; absent keeps the entries, and an empty object removes them"`
 
+	Grants map[string]DataGrant `json:"grants,omitzero" op:"schema=6,since=13" doc:"up to 8 grants by name, which give access to each object that matches; only for the cluster, with the permission data.read, and for write also data.write; absent keeps them, and an empty object removes them"`
+
 	op.Strictness
 }
 
@@ -45,10 +47,10 @@ type SetInput struct {
 var Set = op.NewCommand(Ops, op.Spec[SetInput, Contract]{
 	Name:    "set",
 	Since:   feature.Contracts,
-	Schema:  5,
+	Schema:  6,
 	Summary: "Set the JSON Schema that the data of a type must satisfy.",
-	Doc: "The call replaces all settings, but keeps references, renamed, defaults, label and model_key if they are " +
-		"omitted. It reactivates an archived contract. Existing objects stay as they are; their next change must " +
+	Doc: "The call replaces all settings, but keeps references, grants, renamed, defaults, label and model_key if " +
+		"they are omitted. It reactivates an archived contract. Existing objects stay as they are; their next change must " +
 		"satisfy the schema. The contract of an organization applies to its objects in addition to the contract of " +
 		"the cluster.",
 	Route:      "PUT /v1/contracts/{type}",
@@ -78,6 +80,7 @@ func prepareSet(env op.Env, in *SetInput) (string, error) {
 		in.WrittenOrder = writtenOrder(env.Received().Input, in.Schema)
 	}
 
+	prepareGrants(in)
 	if err := prepareOptions(env, in.References); err != nil {
 		return "", err
 	}
@@ -150,6 +153,14 @@ func set(tx *op.Tx, in SetInput) (Contract, error) {
 	}
 
 	if err := c.addModelFields(tx, in, &content); err != nil {
+		return Contract{}, err
+	}
+
+	if content.Grants, err = c.nextGrants(tx, in); err != nil {
+		return Contract{}, err
+	}
+
+	if err := c.checkOpenings(tx, "update", &content); err != nil {
 		return Contract{}, err
 	}
 
@@ -246,6 +257,7 @@ func (c *Contract) appendVersion(tx *op.Tx, content Content) *Contract {
 		state.Wired[Wiring](tx).Renamed(tx, c.Type, changed)
 	}
 	followBuilds(tx, c, &next)
+	state.Wired[Wiring](tx).FollowOpenings(tx, c, &next)
 	return &next
 }
 

@@ -46,7 +46,8 @@ func (r *Row) accept(tx *op.Tx) {
 }
 
 var _ = op.Declare(Ops, consent.Source{
-	Prefix: urn.PrefixTuple, Candidates: consent.Indexed(byOffer, urn.PrefixTuple), Find: findOffer,
+	Prefix: urn.PrefixTuple, Kind: consent.KindRelationship,
+	Candidates: consent.Indexed(byOffer, urn.PrefixTuple), Find: findOffer,
 	Accept: answer((*Row).accept), Decline: answer((*Row).end),
 })
 

@@ -1,0 +1,77 @@
+package compliance
+
+import (
+	"slices"
+
+	"github.com/weir-store/weir/core/identity"
+	"github.com/weir-store/weir/core/identity/relation"
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/objects/grants"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// grantLevel returns the level that the grants of a contract give to a member of the object's organization.
+func (q *referenceQuery) grantLevel() op.Level {
+	best := op.None
+	for held := range grants.Of(q, q.object) {
+		switch {
+		case held.IsToScope():
+			share := &tenancy.Projection{ScopeID: held.ScopeFor(q.object.OrgID), Level: held.Gives()}
+			best = max(best, q.projectionLevel(share))
+		case held.IsToPrincipals() && slices.ContainsFunc(held.Receivers, q.isReceiver):
+			best = max(best, held.Gives())
+		}
+	}
+
+	return best
+}
+
+// isReceiver reports whether a receiver is the principal, or one of its groups that counts.
+func (q *referenceQuery) isReceiver(to grants.Receiver) bool {
+	if to.Suspended || to.ID == q.principal.ID {
+		return !to.Suspended
+	}
+
+	at := slices.IndexFunc(q.subject.Groups, func(g relation.Group) bool { return g.ID == to.ID && g.Lasts(q.at) })
+	if at < 0 || !identity.IsActive(q, to.ID) {
+		return false
+	}
+
+	if org, ok := tenancy.Find(q, q.object.OrgID); ok && !tenancy.Belongs(q, org, to.ID, q.at) {
+		return false
+	}
+
+	q.byOffer = q.subject.Groups[at].Offered
+
+	return !q.byOffer || !q.denied("")
+}
+
+// inheritedLevel returns the level by the target of a reference with inherit.
+func (q *referenceQuery) inheritedLevel() op.Level {
+	target, ok := grants.Target(q, q.object)
+	if !ok || target.Lifecycle != objects.Active || q.heir != nil {
+		return op.None
+	}
+
+	through := *q
+	through.object = target
+	through.file = ""
+	through.byOffer = false
+	through.heir = q
+
+	return min(through.level(), op.Read)
+}
+
+// deniedToHeir is denied for the object that inherits the access, if there is one.
+func (q *referenceQuery) deniedToHeir(scope urn.ID) bool {
+	if q.heir == nil {
+		return false
+	}
+
+	heir := *q.heir
+	heir.byOffer = q.byOffer
+
+	return heir.denied(scope)
+}

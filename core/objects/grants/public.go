@@ -1,0 +1,59 @@
+package grants
+
+import (
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// IsPublished is tenancy.Wiring.PublishedByData. The object and its target may be deleted, since a restore would
+// publish them again.
+func IsPublished(v state.View, h *objects.Header) bool {
+	for held := range Of(v, h) {
+		if held.IsToScope() && tenancy.PublicOf(v, held.Receivers[0].ID) != nil {
+			return true
+		}
+	}
+
+	target, ok := Target(v, h)
+
+	return ok && tenancy.IsPublished(v, target)
+}
+
+// HasObjects is tenancy.Wiring.HasGranted. A grant whose build has not ended may have objects.
+func HasObjects(v state.View, scope urn.ID) bool {
+	for p := range Policies(v, "") {
+		state.Charge(v, state.RecordWork)
+		for i := range p.Declarations {
+			if p.Declarations[i].ScopeID == scope && (isBuilding(v, p.Type) || hasUnpurged(v, scope, p.Type)) {
+				return true
+			}
+		}
+	}
+
+	return false
+}
+
+func hasUnpurged(v state.View, scope urn.ID, typ string) bool {
+	for _, s := range Sources(v, scope, "", typ) {
+		for r := range state.ChargeLeftovers(v, byReceiver.Scan(v, state.Range{Prefix: s.Prefix})) {
+			if h, ok := objects.Find(v, r.ObjectID); ok && h.ErasedAt == 0 {
+				return true
+			}
+		}
+	}
+
+	return false
+}
+
+// InScope reports whether a grant gives an object to a scope or an organization, whatever its lifecycle is.
+func InScope(v state.View, h *objects.Header, scope urn.ID) bool {
+	for held := range Of(v, h) {
+		if held.IsToScope() && tenancy.SameScope(held.Receivers[0].ID, scope) {
+			return true
+		}
+	}
+
+	return false
+}
