@@ -20,7 +20,7 @@ type ActionsInput struct {
 type RecordActions struct {
 	ID            string   `json:"id" doc:"the ID from the input; empty for the operations that need no record"`
 	Operations    []string `json:"operations" doc:"the names of the operations, sorted"`
-	DependsOnData []string `json:"depends_on_data,omitempty" doc:"those of the operations that a rule with the condition when can still deny, by the data of the write"`
+	DependsOnData []string `json:"depends_on_data,omitempty" doc:"the listed operations that a rule with the condition when can still deny, by the data of the write"`
 }
 
 // AllowedActions is the answer of Actions.

@@ -81,6 +81,11 @@ func (r *examinedRule) ofRole(p rules.Placement) []finding {
 		x.Detail = "the condition role matches the role in the scope that gives access, and not in the organization"
 	case isOrg && (p.ByPaths || p.ByData) && slices.ContainsFunc(roles, isRoleOfProjects):
 		x.Detail = "the condition role matches the role in the organization, and not in the scopes below"
+	case p.ByData && p.TargetType == rules.TargetObjectType && slices.ContainsFunc(roles, isRoleOfProjects):
+		x.Code = "not-enforced"
+		x.Detail = "the role editor matches only while the object is shared into the scope, so its owner can " +
+			"write any data before it shares the object"
+		x.Fix = "omit the condition role, and exempt other callers with unless_member_of"
 	case slices.Contains(roles, string(tenancy.Owner)) && r.mayMeanOwnerOfObject(p):
 		x.Code = "condition-never-matches"
 		x.Detail = "the role owner matches the owners of a scope, and never the access that the owner of an object has"

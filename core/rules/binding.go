@@ -153,7 +153,7 @@ type counts struct {
 	RedactedPrincipals uint64 `cbor:"5,keyasint,omitempty"`
 	// CreatorQuotas is the number of quota rules of the cluster that have an effect.
 	CreatorQuotas uint64 `cbor:"6,keyasint,omitempty"`
-	// Protections is the number of Denials with the condition paths.
+	// Protections is the number of Denials with the condition paths, and without when.
 	Protections uint64 `cbor:"7,keyasint,omitempty"`
 	// Reaching is the number of Denials and Redactions with ReachOrganization.
 	Reaching uint64 `cbor:"8,keyasint,omitempty"`

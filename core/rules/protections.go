@@ -27,8 +27,8 @@ func AnyProtects(v state.View) bool {
 	return ok && t.Protections > 0
 }
 
-// protects reports whether the rule is active, and denies changes of paths.
-func (r *row) protects() bool { return r != nil && r.denies() && r.has(attrPaths) }
+// protects reports whether the rule is active, and denies changes of paths whatever their values.
+func (r *row) protects() bool { return r != nil && r.denies() && r.has(attrPaths) && !r.has(attrWhen) }
 
 // Protections returns those that apply to a request regardless of the reason for access. They include the rules that are bound to the
 // organization of the object, which may be empty. roles is as for DeniesThrough.

@@ -71,6 +71,7 @@ var workOfData = workTable{
 	"object.create_many": {
 		{name: "constraints", sparse: true, grow: createUnderConstraints},
 		{name: "defaults", sparse: true, grow: createWithDefaults},
+		{name: "rules on data", sparse: true, grow: createUnderRulesOnData},
 		{name: "shares", sparse: true, grow: createAndShareMost},
 	},
 	"object.delete": {{name: "hooks", sparse: true, grow: deleteLargestWithHooks}, {name: "referrers", sparse: true, grow: deleteBesideReferrers}},
@@ -224,4 +225,13 @@ func (w *workStore) measurePlanned(name string, plan func(v *op.View) (any, erro
 	if err != nil {
 		w.t.Fatal(err)
 	}
+}
+
+// createUnderRulesOnData creates objects of a type that has the most rules with the longest condition when.
+func createUnderRulesOnData(w *workStore) {
+	w.repeat(100, `root rule.create {"name":"rule #","rule_type":"access","effect":"deny",`+
+		`"conditions":{"action":"create","when":"data.n = '#%s'"},`+
+		`"targets":[{"target_type":"object_type","target_id":"ruled"}]}`, strings.Repeat("x", 8000))
+	items := strings.Repeat(`,{"type":"ruled","data":{}}`, 40)
+	w.measure(`alice object.create_many {"items":[%s]}`, items[1:])
 }

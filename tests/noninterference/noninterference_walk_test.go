@@ -146,6 +146,11 @@ var moves = []move{
 		rule.create {"name":"$text","rule_type":"access","effect":"deny","scope_id":"$org","conditions":{"action":["create","update","delete","purge"]}}
 		rule.bind {"id":"$rul","target_type":"scope","target_id":"$org"}
 		! object.create {"type":"note","data":{}}`},
+	{"rule on data in an organization", inOrg + newObject + `
+		rule.create {"name":"$text","rule_type":"access","effect":"deny","scope_id":"$org","message":"$text","conditions":{"action":["create","update","delete","restore"],"when":"me IS NOT NULL"}}
+		! rule.bind {"id":"$rul","target_type":"object_type","target_id":"note"}
+		rule.bind {"id":"$rul","target_type":"scope","target_id":"$org"}
+		! object.create {"type":"note","data":{}}`},
 	{"object that its owner may not delete", newObject + `
 		rule.create {"name":"$text","rule_type":"access","effect":"deny","object_id":"$obj","conditions":{"action":"delete"}}
 		rule.bind {"id":"$rul","target_type":"object","target_id":"$obj"}

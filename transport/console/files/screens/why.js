@@ -53,6 +53,7 @@ export async function why(screen, question, object, signal) {
       object.opens ? h("a", { href: href("objects", question.object_id, { at: answer.allowed ? param("at") : "" }) }, title) : title, "."),
     answer.denied_by && h("p", {}, status("denied"), " by the rule ", holds("cluster.admin", "audit.read")
       ? h("a", { href: href("rules", answer.denied_by) }, denying?.name ?? shortID(answer.denied_by)) : h("bdi", {}, denying?.name ?? shortID(answer.denied_by))),
+    answer.depends_on_data && h("p", {}, "A rule can still deny this, depending on the data."),
     answer.why.length === 0 && !answer.denied_by && h("p", {}, "No ownership, share or relation tuple leads to it."),
     h("ul", { class: "reasons" }, answer.why.map((reason, i) => h("li", {},
       h("strong", {}, reasonText(reason, "link")),
