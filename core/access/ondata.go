@@ -176,8 +176,12 @@ func callerEvaluator(v *op.View) *evaluator {
 // dataRules returns the rules with when whose other conditions match the action of a request on an object.
 // j may be nil.
 func (j *evaluator) dataRules(r op.Request, h *objects.Header, isNew bool) []rules.DataRule {
-	if j == nil || j.denials == nil {
+	if j == nil {
 		return nil
+	}
+
+	if j.denials == nil {
+		j.use(rules.LoadForData(j.view))
 	}
 
 	r.Target = op.Target{Entity: op.EntityObject, Type: h.Type, HomeID: h.HomeID, OrgID: h.OrgID}

@@ -287,17 +287,28 @@ type Denials struct {
 }
 
 // LoadDenials returns the Denials of a view, or nil if there are none, after reading a single small
-// row.
+// row. Rules with when do not count, since they match in no decision.
 func LoadDenials(v state.View) *Denials {
 	count := loadCounts(v)
-	if count.Denials == 0 {
+	if count.Denials == count.OnData {
 		return nil
 	}
+	return newDenials(v, count)
+}
+
+// LoadForData returns the Denials of a view for Denials.OnData.
+func LoadForData(v state.View) *Denials { return newDenials(v, loadCounts(v)) }
+
+func newDenials(v state.View, count *counts) *Denials {
 	return &Denials{book: newRuleCache(v, count, false), through: map[urn.ID]*row{}}
 }
 
-// AnyDenies reports whether an active rule denies anything.
-func AnyDenies(v state.View) bool { return loadCounts(v).Denials > 0 }
+// AnyDenies reports whether an active rule without when denies anything.
+func AnyDenies(v state.View) bool {
+	count := loadCounts(v)
+
+	return count.Denials > count.OnData
+}
 
 // BoundToObjects reports whether rules may be bound to single objects.
 func (d *Denials) BoundToObjects() bool { return d.book.bound(TargetObject) }
