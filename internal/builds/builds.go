@@ -6,6 +6,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -42,25 +44,31 @@ func Await(ctx context.Context, slow func(), done func() (bool, error)) error {
 	}
 }
 
-// AwaitReferences waits until no reference of a type's contract is being built, and returns the references.
-func AwaitReferences(
-	ctx context.Context, runner op.Runner, typ string, slow func(),
-) ([]contract.ObjectReference, error) {
+// AwaitContract waits until no reference and no grant of a type's contract is being built, and returns the contract.
+func AwaitContract(ctx context.Context, runner op.Runner, typ string, slow func()) (contract.Contract, error) {
 	var c contract.ContractVersion
 	err := Await(ctx, slow, func() (_ bool, err error) {
 		c, err = contract.Get.Call(ctx, runner, contract.GetInput{Type: typ})
 		return !c.IsBuilding(), err
 	})
 	if err != nil {
-		return nil, fmt.Errorf("the builds of the references have an unknown status; see weir contract get: %w", err)
+		return c.Contract, fmt.Errorf("the builds of the contract have an unknown status; see weir contract get: %w", err)
 	}
 
-	return c.References, nil
+	return c.Contract, nil
 }
 
-// Failures returns an error for each reference whose build has failed.
-func Failures(references []contract.ObjectReference) (err error) {
-	for _, r := range references {
+// Failures returns an error for each reference and each grant whose build has failed.
+func Failures(c contract.Contract) (err error) {
+	for _, name := range slices.Sorted(maps.Keys(c.Grants)) {
+		if b := c.Grants[name].Build; b != nil && b.Status == contract.BuildFailed {
+			const format = "the build of the grant %s has failed with the cause %s; repair or purge the damaged " +
+				"object, and give the grant another name"
+			err = errors.Join(err, fmt.Errorf(format, name, b.Cause))
+		}
+	}
+
+	for _, r := range c.References {
 		if r.Build != nil && r.Build.Status == contract.BuildFailed {
 			const format = "the build of the reference %s has failed with the cause %s; %s"
 			err = errors.Join(err, fmt.Errorf(format, r.Path, r.Build.Cause, fixOf(r.Build.Cause)))

@@ -33,7 +33,7 @@ func Adopt(ctx context.Context, runner op.Runner, app string, named []string) er
 	}
 
 	var steps []step
-	w := &writer{session: p.session, app: p.store.app}
+	w := &writer{session: p.session, app: p.store.app, scopeIDs: p.store.scopeIDs()}
 	for _, r := range p.records.sorted(scopeKind, ruleKind) {
 		name, isNamed := chosen[r.id]
 		delete(chosen, r.id)

@@ -69,7 +69,7 @@ func (p *Plan) Apply(ctx context.Context, run Run) error {
 		a.each(scopeKind, a.writeScope), a.each(contractKind, a.addRenames), a.writeConstraints,
 		a.writeRules(tightens), a.writeContracts(tightens), a.writeRules(shifts), a.writeContracts(shifts),
 		a.each(roleKind, a.writeRole), a.each(templateKind, a.writeTemplate), a.each(clusterKind, a.writeSettings),
-		a.writeRules(relaxes), a.prune, a.each(scopeKind, a.publish),
+		a.writeRules(relaxes), a.prune, a.each(scopeKind, a.publish), a.each(contractKind, a.openLast),
 	} {
 		if err := phase(); err != nil {
 			return err
@@ -153,6 +153,11 @@ func (a applier) addRenames(c *Change) error {
 		fields = merged(c.from, object{"renamed": c.to["renamed"]})
 	}
 
+	// A new grant waits for the rules, and one that is about to end gets no further paths.
+	fields = withoutOpenings(fields, func(o contract.Opening) bool {
+		return !hasOpening(c.from, o, c.to) || !hasOpening(c.to, o, c.from)
+	})
+
 	return a.setContract(c.stored, contractInput(fields, a.model.records[c.identity]))
 }
 
@@ -170,7 +175,7 @@ func (a applier) writeContracts(d direction) func() error {
 // writeContract sets a contract, and keeps the findings about the guards of others whose field it lacks. The findings
 // of the model's own guards are read when all of them have changed.
 func (a applier) writeContract(c *Change) error {
-	err := a.setContract(c.stored, contractInput(c.to, a.model.records[c.identity]))
+	err := a.setContract(c.stored, contractInput(a.withoutLast(c), a.model.records[c.identity]))
 	for _, x := range c.stored.findings {
 		if x.Code == "guard-path-undeclared" && !a.namesOwnGuard(c.Name, x.Detail) {
 			a.Findings = append(a.Findings, a.model.file.warning(c.identity, x))

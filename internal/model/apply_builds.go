@@ -159,23 +159,21 @@ func (a applier) awaitReferences(d direction) error {
 	for _, wanted := range a.model.records.sorted(contractKind) {
 		id := wanted.identity
 		isLater := slices.ContainsFunc(later, func(c *Change) bool { return c.identity == id })
-		if isLater != (d == shifts) || len(asObject(wanted.fields["references"])) == 0 {
+		if isLater != (d == shifts) || len(asObject(wanted.fields["references"]))+len(openingsOf(wanted.fields)) == 0 {
 			continue
 		}
 
-		references, err := builds.AwaitReferences(a.ctx, a.runner, id.name, a.announce(id))
+		built, err := builds.AwaitContract(a.ctx, a.runner, id.name, a.announce(id))
 		if err != nil {
 			return a.failed(id, err)
 		}
 
-		// The failed build of a reference that the model lacks must not prevent its removal.
-		isFurther := func(r contract.ObjectReference) bool { return !wanted.hasReference(r.Path) }
-		references = slices.DeleteFunc(references, isFurther)
-		if err := builds.Failures(references); err != nil {
+		built = wanted.declaredIn(built)
+		if err := builds.Failures(built); err != nil {
 			return a.failed(id, err)
 		}
 
-		for _, r := range references {
+		for _, r := range built.References {
 			if x, ok := builds.Dangling(r); ok && a.buildsReference(id, r.Path) {
 				a.Findings = append(a.Findings, a.model.file.warning(id, x))
 			}

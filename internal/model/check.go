@@ -127,7 +127,7 @@ func (f *file) writeTo(s session) error {
 	w := &writer{session: s, app: f.app, scopeIDs: map[string]string{}}
 	scopes := len(f.records.sorted(scopeKind))
 	for _, r := range f.records.sorted() {
-		if r.kind == ruleKind && len(w.scopeIDs) < scopes {
+		if (r.kind == ruleKind || r.fields["grants"] != nil) && len(w.scopeIDs) < scopes {
 			continue // it may name the scope that was refused
 		}
 
@@ -187,6 +187,10 @@ func likelyFix(id identity, item fault.Item, at place) string {
 		}
 
 		return suggestion(names[len(names)-1], namesOf(cmp.Or(parent.Elem, parent.Shape).Fields))
+	}
+
+	if strings.HasPrefix(item.Pointer, "/grants/") && strings.HasSuffix(item.Pointer, "/to") {
+		return fixOfReceiver(at.text())
 	}
 
 	_, words, isChoice := strings.Cut(item.Detail, "must be one of ")

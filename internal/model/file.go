@@ -339,6 +339,8 @@ func (r *reader) readContract(n node, members map[string]node) {
 		r.places[id]["/schema"] = schema.place
 	}
 
+	r.checkGrants(members["grants"])
+
 	for _, item := range asList(fields["references"]) {
 		if reference := asObject(item); reference != nil && reference["existing"] == nil {
 			reference["existing"] = true

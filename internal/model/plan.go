@@ -100,6 +100,16 @@ func (m *Model) Diff(ctx context.Context, runner op.Runner, options Options) (*P
 	p.checkSuccessors()
 	p.findRoom()
 	p.checkRenames()
+	for _, c := range p.Changes {
+		if c.identity.kind == contractKind && c.Action != Drift {
+			c.noteOpenings()
+		}
+	}
+
+	if err := p.checkOpenings(s); err != nil {
+		return nil, err
+	}
+
 	p.Differs = slices.ContainsFunc(p.Changes, func(c *Change) bool { return c.Action != Claim })
 	if err := p.countMisfits(s); err != nil {
 		return nil, err

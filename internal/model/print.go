@@ -155,6 +155,14 @@ func printedContract(fields object) object {
 		printed["references"] = list
 	}
 
+	if grants := merged(asObject(fields["grants"])); len(grants) > 0 {
+		for name, grant := range grants {
+			grants[name] = ordered(grant, namesOf(grantFields())...)
+		}
+
+		printed["grants"] = grants
+	}
+
 	return printed
 }
 

@@ -79,6 +79,8 @@ func Pull(ctx context.Context, runner op.Runner, app string) (*Pulled, error) {
 		})
 	}
 
+	p.omitForeignGrants()
+
 	pulled := &Pulled{Findings: p.findings, content: fileOf(p.store.app, p.records, p.bareTargets())}
 	err = pulled.check(ctx)
 

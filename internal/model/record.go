@@ -41,7 +41,7 @@ var (
 			"mode": contract.ModeEnforce, "formats": contract.FormatsAssert, "edition": number(contract.SecondEdition),
 			"references": object{},
 		},
-		parts: []string{"references", "renamed"},
+		parts: []string{"references", "renamed", "grants"},
 	}
 
 	uniqueKind = &kind{noun: "unique", operation: unique.Create.Operation, omitted: []string{"type", "name"}}

@@ -14,12 +14,14 @@ func Schema() map[string]any {
 	scope := recordSchema(scopeKind.fields())
 	asObject(scope["properties"])["public"] = object{"anyOf": []any{audiences, asObject(scope["properties"])["public"]}}
 
+	toScope := object{"type": "string", "description": "organization for the object's own, or a name in scopes"}
 	references := object{"type": "array", "items": openapi.InputSchema(referenceFields())}
 	typ := withProperties(recordSchema(contractKind.fields()), object{
 		"schema": object{
 			"type": []string{"object", "boolean", "string"}, "description": "a JSON Schema, or the name of its file",
 		},
 		"references": references, "unique": byName(recordSchema(uniqueKind.fields())), "rules": byName(ruleSchema()),
+		"grants": byName(withProperties(openapi.InputSchema(grantFields()), object{"to_scope": toScope})),
 	})
 	delete(typ, "required")
 

@@ -129,6 +129,7 @@ func (r storeReader) readContracts() error {
 		for _, output := range all {
 			c := r.recordOf(contractKind, asText(output["type"]), output)
 			c.fields["references"] = referencesByPath(output["references"])
+			c.fields["grants"] = r.storedGrants(output["grants"])
 			c.failedBuilds = failedBuildsIn(output["references"])
 			if output["edition"] == nil {
 				c.fields["edition"] = number(contract.FirstEdition)

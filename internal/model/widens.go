@@ -16,7 +16,7 @@ func (p *Plan) widens(c *Change) bool {
 	case scopeKind:
 		return widensPublic(c.from["public"], c.to["public"])
 	case contractKind:
-		return widensContract(c.from, c.to)
+		return widensContract(c.from, c.to) || len(widerOpenings(c.from, c.to)) > 0
 	case uniqueKind:
 		typ, _ := c.identity.split()
 		return c.from != nil && c.stored.status != unique.Failed && p.renamesOf(typ).widenConstraint(c.from, c.to)

@@ -66,6 +66,8 @@ func (w *writer) newRule(id identity, fields object) object {
 // setContract replaces a contract, and updates its record. It fails if the contract has changed since it was read.
 func (w *writer) setContract(c *record, fields object) error {
 	input := merged(fields, w.key(c.identity), object{"type": c.name})
+	input["grants"] = withGrantScopes(fields["grants"], w.scopeIDs)
+
 	call := &op.Call{Op: contract.Set.Name, Operation: contract.Set.Operation, IfMatch: op.MustNotExist}
 	if c.version != "" {
 		call.IfMatch = uint64(asInteger(c.version))

@@ -9,9 +9,9 @@ import (
 	"github.com/weir-store/weir/internal/builds"
 )
 
-// awaitReferences makes contract set wait until its references apply to the existing objects.
+// awaitReferences makes contract set wait until its references and grants apply to the existing objects.
 func (v *verb) awaitReferences() {
-	noWait := v.command.Flags().Bool("no-wait", false, "return before the references with existing are built")
+	noWait := v.command.Flags().Bool("no-wait", false, "return before grants, inherit and references with existing are built")
 	v.check = func(c *cobra.Command, answer op.JSON) error {
 		var set contract.Contract
 		if op.Unmarshal(answer, &set) != nil || *noWait || !set.IsBuilding() {
@@ -31,18 +31,18 @@ func reportBuilds(c *cobra.Command, target *remote.Target, typ string) error {
 	}
 
 	runner = target.Renewing(target.Patient(runner), endpoint)
-	references, err := builds.AwaitReferences(c.Context(), runner, typ, func() {
-		c.PrintErrln("applying the references to the existing objects; this continues if you interrupt the command")
+	built, err := builds.AwaitContract(c.Context(), runner, typ, func() {
+		c.PrintErrln("applying the contract to the existing objects; this continues if you interrupt the command")
 	})
 	if err != nil {
 		return err
 	}
 
-	for _, r := range references {
+	for _, r := range built.References {
 		if x, ok := builds.Dangling(r); ok {
 			WarnOf(c, &[]op.GuardFinding{x})
 		}
 	}
 
-	return builds.Failures(references)
+	return builds.Failures(built)
 }

@@ -1,0 +1,71 @@
+package model
+
+import (
+	"slices"
+
+	"github.com/weir-store/weir/core/registry/contract"
+	"github.com/weir-store/weir/internal/builds"
+)
+
+// comesLast reports whether a store accepts a new opening of a type only after the other changes: a grant after its
+// scope has become public, and an inherit after the end of one that it conflicts with.
+func (p *Plan) comesLast(id identity, o contract.Opening) bool {
+	for _, c := range p.changesOf(contractKind, Create, Update) {
+		if c.identity != id || hasOpening(c.from, o, c.to) {
+			continue
+		}
+
+		isSecond := func(other contract.Opening) bool { return conflict(id.name, o, id.name, other) }
+		if p.getsMoreReaders(o.ToScope) || slices.ContainsFunc(openingsOf(c.to), isSecond) {
+			return true
+		}
+
+		return slices.ContainsFunc(p.store.records.sorted(contractKind), func(r *record) bool {
+			chains := func(other contract.Opening) bool { return conflict(id.name, o, r.name, other) }
+
+			return r.identity != id && r.status != archived && slices.ContainsFunc(openingsOf(r.fields), chains)
+		})
+	}
+
+	return false
+}
+
+// withoutLast returns the fields of a changed contract without the openings that come last.
+func (p *Plan) withoutLast(c *Change) object {
+	return withoutOpenings(c.to, func(o contract.Opening) bool { return p.comesLast(c.identity, o) })
+}
+
+// openLast gives a contract the openings that come last, and waits for their builds.
+func (a applier) openLast(c *Change) error {
+	fields := a.contractAfter(c.identity)
+	if !slices.ContainsFunc(openingsOf(fields), func(o contract.Opening) bool { return a.comesLast(c.identity, o) }) {
+		return nil
+	}
+
+	wanted := a.model.records[c.identity]
+	if err := a.setContract(c.stored, contractInput(fields, wanted)); err != nil {
+		return err
+	}
+
+	built, err := builds.AwaitContract(a.ctx, a.runner, c.Name, a.announce(c.identity))
+	if err != nil {
+		return err
+	}
+
+	return builds.Failures(wanted.declaredIn(built))
+}
+
+// declaredIn returns a stored contract with only the references and the grants of the model. The failed build of
+// another one must not prevent its removal.
+func (r *record) declaredIn(c contract.Contract) contract.Contract {
+	isFurther := func(reference contract.ObjectReference) bool { return !r.hasReference(reference.Path) }
+	c.References = slices.DeleteFunc(c.References, isFurther)
+
+	for name := range c.Grants {
+		if asObject(r.fields["grants"])[name] == nil {
+			delete(c.Grants, name)
+		}
+	}
+
+	return c
+}
