@@ -66,7 +66,7 @@ func judgedEffects(tx *op.Tx, c *objects.Mutation) (all []change.Effect) {
 		all = append(all, change.Restore)
 	}
 
-	if has(change.Update) && !(has(change.Restore) && c.KeepsData(tx)) {
+	if has(change.Update) && (!has(change.Restore) || !c.KeepsData(tx)) {
 		all = append(all, change.Update)
 	}
 

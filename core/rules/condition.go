@@ -30,9 +30,11 @@ const (
 	attrPaths          attribute = 7
 	attrUnlessMemberOf attribute = 8
 	// attrWhen has a value only if the data of the request are evaluated elsewhere.
-	attrWhen   attribute = 9
-	attributes           = 10
+	attrWhen attribute = 9
 )
+
+// attributes is the size of an array that has an item for each attribute.
+const attributes = 10
 
 // anyPath is a value of attrPaths that matches all paths.
 const anyPath = ""
@@ -143,11 +145,12 @@ func parse(raw []byte, level uint64) (conditions, *fault.Fault) {
 	}
 
 	names := attributeNames[1:]
-	if !feature.StageConditions.EnabledAt(level) {
+	switch {
+	case !feature.StageConditions.EnabledAt(level):
 		names = attributeNames[1:attrStage]
-	} else if !feature.PathConditions.EnabledAt(level) {
+	case !feature.PathConditions.EnabledAt(level):
 		names = attributeNames[1:attrPaths]
-	} else if !feature.DataRules.EnabledAt(level) {
+	case !feature.DataRules.EnabledAt(level):
 		names = attributeNames[1:attrWhen]
 	}
 

@@ -60,5 +60,7 @@ func ruleSchema() object {
 		}
 	}
 
+	more["when"] = object{"type": "string"}
+
 	return except(withProperties(recordSchema(ruleKind.fields()), more), "required")
 }

@@ -61,6 +61,8 @@ var changes = []string{
 	`root:principal.resume {"id":"$user"}`,
 	`root:rule.create {"name":"r","rule_type":"access","effect":"deny","conditions":{"action":"read"}}`,
 	`root:rule.create {"name":"r","rule_type":"access","effect":"deny","conditions":{"role":"$role"}}`,
+	`root:rule.create {"name":"r","rule_type":"access","effect":"deny",` +
+		`"conditions":{"action":["update","delete"],"when":"me != first_owner_id"}}`,
 	`root:rule.bind {"id":"$rule","target_type":"principal","target_id":"$user"}`,
 	`root:rule.bind {"id":"$rule","target_type":"object","target_id":"$object"}`,
 	`root:rule.bind {"id":"$rule","target_type":"object_type","target_id":"note"}`,

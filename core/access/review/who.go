@@ -44,7 +44,7 @@ type Reader struct {
 
 // TableColumns implements op.Listed.
 func (Reader) TableColumns() []string {
-	return []string{"principal_id", "level!", "from?!", "until?!", "why"}
+	return []string{"principal_id", "level!", "from?!", "until?!", "why", "depends_on_data?"}
 }
 
 // ReaderPage is a page of the readers of an object, with the other ways to its content.
