@@ -214,7 +214,7 @@ func (j *evaluator) dataRules(r op.Request, h *objects.Header, isNew bool) []rul
 	})
 }
 
-// placesOf returns the home of an object, the branch of the call, and the scopes that the object is shared into.
+// placesOf returns the home of an object, the branch of the call, and the scopes that a share or a grant gives it to.
 func (j *evaluator) placesOf(h *objects.Header, isNew bool) (scopes []urn.ID) {
 	for _, home := range [...]urn.ID{h.HomeID, objects.HomeOf(j.environment)} {
 		if home != "" {
@@ -233,7 +233,11 @@ func (j *evaluator) placesOf(h *objects.Header, isNew bool) (scopes []urn.ID) {
 		}
 	}
 
-	return scopes
+	if parent, ok := objects.Find(j.view, h.ParentID); ok {
+		h = parent
+	}
+
+	return slices.AppendSeq(scopes, grantedOf(j.view, h).scopes)
 }
 
 // writer returns what the caller of a view reads of a stored object, as far as some rules depend on that.

@@ -112,7 +112,7 @@ func (c *Mutation) comparedTexts(tx *op.Tx, e change.Effect) (was, is op.Text, s
 // openTrial gives a trial its data.
 func (c *Mutation) openTrial(r *op.Rehearsal, t *trial, was, is, patch op.Text) (err error) {
 	if t.effect != change.Create {
-		if t.facts.Old.Data, err = c.parseBefore(r, was); err != nil {
+		if t.facts.Old.Data, err = c.ParseBefore(r, was); err != nil {
 			return err
 		}
 	}
@@ -136,8 +136,8 @@ func (c *Mutation) openTrial(r *op.Rehearsal, t *trial, was, is, patch op.Text) 
 	return err
 }
 
-// parseBefore returns the result of ContentBefore to a rehearsal. All checks share it.
-func (c *Mutation) parseBefore(r *op.Rehearsal, before op.Text) (canon.Value, error) {
+// ParseBefore returns the result of ContentBefore to a rehearsal. All checks share it.
+func (c *Mutation) ParseBefore(r *op.Rehearsal, before op.Text) (canon.Value, error) {
 	if c.content.parsedBefore == nil {
 		data, err := parseText(r, before)
 		if err != nil {
@@ -302,7 +302,7 @@ func decodeViolations(encoded []byte, all []DataCondition) (found []Violation) {
 	return found
 }
 
-// RuleWhen is the text of the condition when of a rule, as the key of its cached predicate.
+// RuleWhen is the text of the condition when of a rule or a grant, as the key of its cached predicate.
 type RuleWhen string
 
 // Parse returns the predicate; nil if this release cannot parse it, which denies the change.

@@ -16,6 +16,7 @@ import (
 	"github.com/weir-store/weir/storage/key"
 	"github.com/weir-store/weir/storage/rowcache"
 	"github.com/weir-store/weir/tests/testkit"
+	"github.com/weir-store/weir/worker/references"
 )
 
 var readerObjects = flag.Int("objects", 2000, "the number of objects of BenchmarkReaders")
@@ -47,11 +48,33 @@ var readerKinds = []struct {
 		all.must(ann, "relationship.add", input{"parent_id": team, "child_id": reader})
 		all.giveTuples(team)
 	}},
+	{"grant", func(all *tickets, reader urn.ID) {
+		all.join(reader)
+		all.grantToAssignee()
+	}},
 }
 
 func (all *tickets) join(reader urn.ID) {
 	membership := all.must(ann, "scope.add_member", input{"id": all.org, "principal_id": reader, "role": "member"}).ID
 	all.must(reader, "offer.accept", input{"id": membership})
+}
+
+// assignee is the last of the readers. All tickets name it.
+var assignee = user(5)
+
+// grantToAssignee declares a grant, and runs its build.
+func (all *tickets) grantToAssignee() {
+	all.must(root, "principal.permit", input{"id": root, "permission": "data.read"})
+	grants := input{"assignee": input{"to": "data.assignee"}}
+	all.must(root, "contract.set", input{"type": "ticket", "schema": input{}, "grants": grants})
+
+	var turns references.Turns
+	for more := true; more; {
+		var err error
+		if more, err = references.Step(all.t.Context(), all.Gateway, &turns); err != nil {
+			all.t.Fatal(err)
+		}
+	}
 }
 
 func (all *tickets) giveTuples(subject urn.ID) {
@@ -92,6 +115,7 @@ func newTickets(b *testing.B) *tickets {
 		var items []input
 		for i := len(all.ids); i < min(len(all.ids)+500, *readerObjects); i++ {
 			data := input{"n": i * 7919 % *readerObjects, "status": i % 5, "text": []string{"printer", "screen", "chair"}[i%3]}
+			data["assignee"] = assignee
 			items = append(items, input{"type": "ticket", "data": data})
 		}
 

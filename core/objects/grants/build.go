@@ -109,7 +109,7 @@ func (b *Build) Plan(v *op.View) (step *Step, contractID urn.ID, err error) {
 	p, _ := PolicyOf(v, b.Type)
 	step = &Step{Type: now.Type, Version: now.Version, After: now.Position}
 
-	e, err := newEvaluator(v, p)
+	e, err := newEvaluator(v, v.View, p)
 	if err != nil {
 		return nil, "", err
 	}

@@ -30,16 +30,17 @@ type evaluator struct {
 	conditions []*search.Predicate
 }
 
-func newEvaluator(v state.View, p *Policy) (*evaluator, error) {
+// newEvaluator returns the evaluator for a state. cache is a view that keeps parsed conditions.
+func newEvaluator(v, cache state.View, p *Policy) (*evaluator, error) {
 	e := &evaluator{view: v, policy: p, conditions: make([]*search.Predicate, len(p.Declarations))}
 	for i := range p.Declarations {
-		if when := p.Declarations[i].When; when != "" {
-			condition, f := search.ParsePredicate(when, "when", false)
-			if f != nil {
-				return nil, fmt.Errorf("grants: parse a stored condition of the type %s: %s", p.Type, f.Code)
-			}
+		when := objects.RuleWhen(p.Declarations[i].When)
+		if when == "" {
+			continue
+		}
 
-			e.conditions[i] = condition
+		if e.conditions[i] = state.Memoize(cache, when, when.Parse); e.conditions[i] == nil {
+			return nil, fmt.Errorf("grants: this release cannot parse a condition of the type %s", p.Type)
 		}
 	}
 

@@ -110,7 +110,7 @@ func ask(tx *op.Tx, c *objects.Mutation, p *Policy, before *op.Text) (outcomes [
 
 // compare evaluates the data after a change and before it.
 func compare(tx *op.Tx, r *op.Rehearsal, c *objects.Mutation, p *Policy, before *op.Text) ([]outcome, error) {
-	e, err := newEvaluator(tx, p)
+	e, err := newEvaluator(tx, r.View.View, p)
 	if err != nil {
 		return nil, err
 	}
@@ -122,12 +122,9 @@ func compare(tx *op.Tx, r *op.Rehearsal, c *objects.Mutation, p *Policy, before 
 
 	var earlier canon.Value
 	if before != nil {
-		text, err := before.Open(r)
-		if err != nil {
+		if earlier, err = c.ParseBefore(r, *before); err != nil {
 			return nil, err
 		}
-
-		earlier, _ = canon.Parse(text) // content is valid
 	}
 
 	all := make([]outcome, len(p.Declarations))
