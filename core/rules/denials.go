@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/storage/key"
 )
 
 // Request contains the properties of a request that rules evaluate. A condition on an empty field
@@ -245,13 +246,15 @@ type (
 // boundRules returns the access rules or the redaction rules of a target. Calls share the result.
 func boundRules(v state.View, t target, redactions bool) []*row {
 	state.Charge(v, state.RecordWork/4)
-	list := loadTargetRules(v, t)
-	if len(list.Rules)+len(list.Redactions) == 0 {
+	k := state.Key(key.RuleRoster, t.kind, t.id)
+	list, ok := targetRuleTable.Peek(v, k)
+	if !ok || len(list.Rules)+len(list.Redactions) == 0 {
 		return nil
 	}
+
 	state.Charge(v, len(list.Rules)+len(list.Redactions))
 	return state.OncePerCommand(v, boundKey{t, redactions}, func(v state.View) (found []*row) {
-		list := loadTargetRules(v, t) // read again, so that the result depends on it
+		list, _ := targetRuleTable.Peek(v, k) // read again, so that the result depends on it
 		ids := list.Rules
 		if redactions {
 			ids = list.Redactions
@@ -267,7 +270,7 @@ func boundRules(v state.View, t target, redactions bool) []*row {
 }
 
 func (id ruleKey) find(v state.View) *row {
-	r, ok := find(v, urn.ID(id))
+	r, ok := rows.Peek(v, rows.Key(urn.ID(id)))
 	if !ok {
 		return nil
 	}

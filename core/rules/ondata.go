@@ -214,10 +214,8 @@ func checkPredicate(v *op.View, kind string, raw []byte) *fault.Fault {
 	when, given := conditions.Get(attributeNames[attrWhen])
 
 	switch {
-	case !given, kind == "", kind == "feature_flag", !controlsAccess(kind) && !feature.DataRules.Enabled(v):
+	case !given, !controlsAccess(kind):
 		return nil
-	case !controlsAccess(kind):
-		return invalidCondition("/when", "applies only to rules that control access")
 	case !feature.DataRules.Enabled(v):
 		return invalidCondition("/when", "requires feature level 13; upgrade all nodes, then run weir db migrate")
 	case when.Kind != canon.String:

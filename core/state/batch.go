@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
 	"slices"
@@ -48,12 +49,35 @@ type Batch struct {
 	// scans ends with the newest scan that is open.
 	scans []*batchScan
 	onRow func()
+	// rehearses reports that the writes are discarded.
+	rehearses bool
 }
 
 // NewBatch returns a batch on top of the newest revision and its head. base is nil if the engine is
 // empty.
 func NewBatch(base storage.Reader, head Head, w *Wiring) *Batch {
 	return &Batch{base: base, head: head.clone(), wiring: w, overlay: newOverlay(), baseRows: map[string]*baseRow{}}
+}
+
+// ForRehearsal marks a batch whose writes are discarded. No replica depends on it, so Table.Peek can use the rows that
+// the row cache has decoded.
+func (b *Batch) ForRehearsal() *Batch {
+	b.rehearses = true
+
+	return b
+}
+
+// peekMemo returns the cache for a row that a command only reads, given the one that its view has returned.
+func (b *Batch) peekMemo(k []byte, own *storage.Memo) *storage.Memo {
+	if !b.rehearses {
+		return own
+	}
+
+	if f := b.baseRows[string(k)]; f != nil && own == &f.memo {
+		return cmp.Or(f.shared, own)
+	}
+
+	return own
 }
 
 // Head returns the head after the commands so far.
@@ -145,6 +169,8 @@ func digest(previous [32]byte, commits []storage.Commit) [32]byte {
 type baseRow struct {
 	slot
 	memo storage.Memo
+	// shared is the memo of the row cache, which may be nil. Only peekMemo uses it.
+	shared *storage.Memo
 }
 
 // loadBase reads a row below the overlay. The decoded row is cached for this entry only and not
@@ -155,8 +181,9 @@ func (b *Batch) loadBase(k []byte) *baseRow {
 	}
 	f := &baseRow{}
 	if b.base != nil {
-		f.value, _, f.live = newSnapshot(b.base, nil).get(k)
+		f.value, f.shared, f.live = newSnapshot(b.base, nil).get(k)
 	}
+
 	b.baseRows[string(k)] = f
 	return f
 }

@@ -65,7 +65,10 @@ func (t *table) peek(v View, k key.Key) any {
 	}
 	if tx, inCommand := v.(*Tx); inCommand && memo == nil {
 		memo = tx.batch.memoOf(b)
+	} else if tx := v.command(); tx != nil {
+		memo = tx.batch.peekMemo(k, memo)
 	}
+
 	row := t.sharedRow(k, b, memo)
 	t.trackCacheable(v, row)
 	return row

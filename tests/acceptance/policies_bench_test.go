@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weir-store/weir/core"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
@@ -59,8 +60,10 @@ func BenchmarkPolicyUpdates(b *testing.B) {
 func declareExpenses(b *testing.B, c op.Runner) {
 	b.Helper()
 
+	catalog := core.NewCatalog()
 	run := func(name, input string) {
-		if _, err := c.Run(b.Context(), &op.Call{Op: name, Input: op.JSON(input)}); err != nil {
+		o, _ := catalog.Lookup(name)
+		if _, err := c.Run(b.Context(), &op.Call{Op: name, Operation: o, Input: op.JSON(input)}); err != nil {
 			b.Fatalf("%s: %v", name, err)
 		}
 	}

@@ -88,7 +88,8 @@ const mergedCandidates = 100
 
 func readAhead(ids iter.Seq[urn.ID]) (first []urn.ID) {
 	for id := range ids {
-		if first = append(first, id); len(first) == mergedCandidates {
+		first = append(first, id)
+		if len(first) == mergedCandidates {
 			break
 		}
 	}

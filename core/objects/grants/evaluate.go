@@ -39,7 +39,8 @@ func newEvaluator(v, cache state.View, p *Policy) (*evaluator, error) {
 			continue
 		}
 
-		if e.conditions[i] = state.Memoize(cache, when, when.Parse); e.conditions[i] == nil {
+		e.conditions[i] = state.Memoize(cache, when, when.Parse)
+		if e.conditions[i] == nil {
 			return nil, fmt.Errorf("grants: this release cannot parse a condition of the type %s", p.Type)
 		}
 	}
