@@ -12,7 +12,9 @@ import (
 )
 
 // OfContract returns the findings of a contract that the caller may read. An archived one has none.
-func OfContract(v *op.View, c *contract.Contract) []op.GuardFinding { return ofContract(v, c, true) }
+func OfContract(v *op.View, c *contract.Contract) []op.GuardFinding {
+	return append(ofContract(v, c, true), ofGrants(v, c, false)...)
+}
 
 // ofContractSet returns the findings of contract.set. They also cover the other guards that its schema affects.
 func ofContractSet(v *op.View, in contract.SetInput, out contract.Contract) []finding {
@@ -21,7 +23,7 @@ func ofContractSet(v *op.View, in contract.SetInput, out contract.Contract) []fi
 		return nil
 	}
 
-	found := slices.Concat(ofContract(v, c, in.References != nil), ofInvalidObjects(v, c))
+	found := slices.Concat(ofContract(v, c, in.References != nil), ofGrants(v, c, in.Grants == nil), ofInvalidObjects(v, c))
 	found = slices.Concat(ofRemovedEntries(out.RemovedRenames), found, ofOldPaths(v, c), ofConflicts(v, c))
 
 	f := fieldsUnder(v, c)
@@ -114,7 +116,7 @@ func ofReferences(v *op.View, c *contract.Contract) (found []finding) {
 	for i, r := range c.References {
 		at := "/references/" + strconv.Itoa(i)
 		found = append(found, f.check([]datapath.Path{datapath.Of(r.Names...)}, at+"/path")...)
-		found = append(found, f.checkHoldsIDs(f.current(r.Names), at+"/path")...)
+		found = append(found, f.checkHoldsIDs(f.current(r.Names), "a reference", at+"/path")...)
 		if r.Type == c.Type {
 			continue
 		}
@@ -133,8 +135,8 @@ func ofReferences(v *op.View, c *contract.Contract) (found []finding) {
 	return found
 }
 
-// checkHoldsIDs returns a finding if the field of a reference can have neither a text nor a list of texts.
-func (f *fields) checkHoldsIDs(names []string, pointer string) []finding {
+// checkHoldsIDs returns a finding if the field of a guard can have neither a text nor a list of texts.
+func (f *fields) checkHoldsIDs(names []string, guard, pointer string) []finding {
 	nodes := f.follow(names)
 	if len(nodes) <= len(names) || f.budget.isSpent() {
 		return nil
@@ -154,7 +156,7 @@ func (f *fields) checkHoldsIDs(names []string, pointer string) []finding {
 
 	return []finding{{
 		Code: "path-not-id", Pointer: pointer,
-		Detail: fmt.Sprintf("a reference needs an ID or a list of IDs, but %s holds other values", spellNames(names)),
+		Detail: fmt.Sprintf("%s needs an ID or a list of IDs, but %s holds other values", guard, spellNames(names)),
 		Fix:    fix,
 	}}
 }

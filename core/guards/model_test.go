@@ -18,3 +18,8 @@ func TestLikelyMistakes(t *testing.T) {
 		return story.New(t, solo)
 	})
 }
+
+func TestGrants(t *testing.T) {
+	t.Parallel()
+	story.Run(t, "testdata/grants.txt", func(t *testing.T, solo *testkit.Solo) *story.Store { return story.New(t, solo) })
+}

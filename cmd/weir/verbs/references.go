@@ -11,7 +11,7 @@ import (
 
 // awaitReferences makes contract set wait until its references and grants apply to the existing objects.
 func (v *verb) awaitReferences() {
-	noWait := v.command.Flags().Bool("no-wait", false, "return before grants, inherit and references with existing are built")
+	noWait := v.command.Flags().Bool("no-wait", false, "return before grants and references have reached existing objects")
 	v.check = func(c *cobra.Command, answer op.JSON) error {
 		var set contract.Contract
 		if op.Unmarshal(answer, &set) != nil || *noWait || !set.IsBuilding() {
