@@ -23,7 +23,8 @@ func ofContractSet(v *op.View, in contract.SetInput, out contract.Contract) []fi
 		return nil
 	}
 
-	found := slices.Concat(ofContract(v, c, in.References != nil), ofGrants(v, c, in.Grants == nil), ofInvalidObjects(v, c))
+	found := slices.Concat(ofContract(v, c, in.References != nil), ofInvalidObjects(v, c))
+	found = append(found, ofGrants(v, c, in.Grants == nil)...)
 	found = slices.Concat(ofRemovedEntries(out.RemovedRenames), found, ofOldPaths(v, c), ofConflicts(v, c))
 
 	f := fieldsUnder(v, c)

@@ -17,7 +17,7 @@ type Where struct {
 	SearchIn      string `json:"search_in,omitempty" op:"query,max=4096" doc:"the paths to search, such as data.title"`
 	ScopeID       urn.ID `json:"scope_id,omitempty" op:"query,id=scp|org" doc:"only objects in this scope"`
 	EnvironmentID urn.ID `json:"environment_id,omitempty" op:"query,id=env" doc:"only the objects in this environment, and those shared into it; without it, objects in environments are omitted"`
-	Through       string `json:"through,omitempty" op:"query,max=8192" doc:"only the objects that you read because their reference with inherit names one of these objects; up to 200 IDs, with commas between them"`
+	Through       string `json:"through,omitempty" op:"query,max=8192" doc:"only the objects that you read because their reference with inherit names one of these objects; up to 200 IDs, separated by commas"`
 }
 
 // Check returns an error if through is invalid, or if there is an environment that the caller cannot see.

@@ -50,6 +50,8 @@ func (r *request) withEnvironment(o *op.Operation, input canon.Value) (_ canon.V
 		return input, false
 	case textOf(input, environmentArgument) == noEnvironment:
 		return without(input, environmentArgument), false
+	case has(input, "through"): // it selects the objects by itself
+		return input, false
 	case confinement == "" || confinement.IsBranch() || has(input, environmentArgument) || has(input, "scope_id") || has(input, "ids"):
 		return input, false
 	}

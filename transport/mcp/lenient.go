@@ -130,7 +130,7 @@ type blank struct {
 }
 
 // parsedMembers are the members beside pathMembers whose syntax only the handler of an operation checks.
-var parsedMembers = []string{"at", "filter", "if", "time_zone"}
+var parsedMembers = []string{"at", "filter", "if", "through", "time_zone"}
 
 // failsAfterDecoding reports whether a blank is invalid although the decoder accepts it.
 func (b blank) failsAfterDecoding() bool {

@@ -53,6 +53,7 @@ func tools() []*tool {
 	}
 	offset := &op.Field{Name: offsetArgument, Shape: &op.Shape{Form: op.FormInteger, Unsigned: true}, Doc: "next_offset of the previous result"}
 	textOffset := &op.Field{Name: offsetArgument, Shape: offset.Shape, Doc: "where to begin a long text: next_offset, or the offset of a match"}
+
 	return []*tool{
 		{
 			name: "create_object", operation: "object.create", writes: true, only: []string{"type", "data", "reason", "environment_id", "scope_id", "level"},
@@ -75,11 +76,15 @@ func tools() []*tool {
 		{name: "delete_object", operation: "object.delete", writes: true},
 		{
 			name: "list_objects", operation: "object.list",
-			doc:  "A page holds 16 kB; to get many objects, pass fields. A hit has the best sentence in match, with pointer and offset for get_object.",
-			docs: map[string]string{"search": `a few keywords, not a question: all must match; also "a phrase", prefix* and -excluded`},
+			doc: "A page holds 16 kB; to get many objects, pass fields. " +
+				"A hit has the best sentence in match, with pointer and offset for get_object.",
+			docs: map[string]string{
+				"search":  `a few keywords, not a question: all must match; also "a phrase", prefix* and -excluded`,
+				"through": "IDs of targets; needed for a reference with inherit",
+			},
 			only: []string{
 				"type", "filter", "search", "search_in", "order", "owned_only", "include", "scope_id", "environment_id", "limit", "cursor", "offset",
-				"fields", "expand", "expand_fields", "referrers",
+				"fields", "expand", "expand_fields", "referrers", "through",
 			},
 			extra: []*op.Field{{Name: countArgument, Shape: &op.Shape{Form: op.FormString}, Enum: []string{"exact"}, Doc: "add the total of all pages"}},
 		},

@@ -108,10 +108,12 @@ func (c *contractReader) read(org urn.ID) error {
 	if err != nil {
 		return err
 	}
+
 	input := emptyObject.With("limit", number(fullPage))
 	if c.only != "" {
 		input = input.With("type", text(c.only))
 	}
+
 	for c.pages < maxContractPages {
 		c.pages++
 		call := c.newCall(o, input)
@@ -123,7 +125,8 @@ func (c *contractReader) read(org urn.ID) error {
 		for _, contract := range decoded[[]object](page["items"]) {
 			name := decoded[string](contract["type"])
 			if org == "" || contract["org_id"] != nil {
-				c.byType[name] = append(c.byType[name], contract.only("org_id", "mode", "description", "schema", "references"))
+				shown := contract.only("org_id", "mode", "description", "schema", "references", "grants")
+				c.byType[name] = append(c.byType[name], shown)
 			}
 		}
 		cursor := decoded[string](page["next_cursor"])

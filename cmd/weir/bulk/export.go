@@ -80,6 +80,8 @@ func exportCommand(target *remote.Target, progress *terminal.Bar) *cobra.Command
 	f.StringVar(&e.input.Search, "search", "", "only objects that contain these words")
 	f.StringVar((*string)(&e.input.ScopeID), "scope-id", "", "only objects that you read because they are shared into this scope")
 	f.StringVar((*string)(&e.input.EnvironmentID), "environment-id", "", "only objects in this environment, and those shared into it")
+	f.StringVar(&e.input.Through, "through", "",
+		"only objects that inherit access from these objects: at most 200 IDs, separated by commas")
 	f.BoolVar(&e.input.OwnedOnly, "owned-only", false, "only objects that you own")
 	f.BoolVar(&e.input.AllData, "all-data", false, "the objects of all owners, of one --type; requires data.read")
 	f.StringVar(&e.input.Include, "include", "", "tombstoned: also export your deleted objects")

@@ -64,6 +64,7 @@ func TestShow(t *testing.T) {
 			if err := output.Show(&b, row.format, []byte(row.reply)); err != nil {
 				t.Fatal(err)
 			}
+
 			if b.String() != row.want {
 				t.Errorf("got\n%s\nwant\n%s", b.String(), row.want)
 			}
@@ -133,6 +134,11 @@ func TestHintsOfTypes(t *testing.T) {
 		{
 			"share links follow the readers", review.Review.Operation, output.Table, `{"items":[{"id":"a"}],"share_links":[{"id":"s","relation":"viewer","created_by":"a","expires_at":"t","status":"active"}]}`,
 			"ID\na\n\nshare links:\nID  RELATION  CREATED_BY  EXPIRES_AT\ns   viewer    a           t\n",
+		},
+		{
+			"a reason names its grant", review.Review.Operation, output.Table,
+			`{"items":[{"why":[{"via":"ownership"},{"via":"grant","grant":"approver","through_id":"obj_1"}]}]}`,
+			"WHY\nownership,grant (approver, by inherit)\n",
 		},
 		{"the name of an invoice", billing.GetInvoice.Operation, output.Name, `{"org_id":"org_1","month":"2026-03"}`, "2026-03\n"},
 		{"names of invoices", billing.ListInvoices.Operation, output.Name, `{"items":[{"org_id":"org_1","month":"2026-03"}]}`, "2026-03\n"},

@@ -164,12 +164,36 @@ func (v *value) brief(name string) string {
 		return v.String()
 	}
 	var texts []string
-	for _, e := range found.elems {
-		if !slices.Contains(texts, e.String()) {
-			texts = append(texts, e.String())
+	for _, item := range v.elems {
+		member := item.at(path{name})
+		if member == nil {
+			continue
+		}
+
+		if text := member.String() + item.origin(); !slices.Contains(texts, text) {
+			texts = append(texts, text)
 		}
 	}
+
 	return cmp.Or(strings.Join(texts, ","), found.String())
+}
+
+// origin returns the grant and the inheritance in a reason for access, in parentheses; empty for other values.
+func (v *value) origin() string {
+	var parts []string
+	if grant := v.at(path{"grant"}); grant != nil && grant.kind == 0 {
+		parts = append(parts, grant.String())
+	}
+
+	if v.at(path{"through_id"}) != nil {
+		parts = append(parts, "by inherit")
+	}
+
+	if parts == nil {
+		return ""
+	}
+
+	return " (" + strings.Join(parts, ", ") + ")"
 }
 
 // expanded returns the columns as a table with enough room has them.

@@ -64,6 +64,7 @@ func (c *Contract) nextGrants(tx *op.Tx, in SetInput) (next map[string]DataGrant
 		}
 
 		g := in.Grants[name]
+		g.Build = nil // as in a saved contract
 		g.Level = cmp.Or(g.Level, op.Read.String())
 		if f := g.setReceiver(tx, at); f != nil {
 			return nil, f
@@ -165,13 +166,4 @@ func testedPaths(when, at string) (tested []rename.Path, _ *fault.Fault) {
 	}
 
 	return tested, nil
-}
-
-// prepareGrants removes the progress that a saved contract has.
-func prepareGrants(in *SetInput) {
-	for _, name := range slices.Sorted(maps.Keys(in.Grants)) {
-		g := in.Grants[name]
-		g.Build = nil
-		in.Grants[name] = g
-	}
 }

@@ -80,7 +80,6 @@ func prepareSet(env op.Env, in *SetInput) (string, error) {
 		in.WrittenOrder = writtenOrder(env.Received().Input, in.Schema)
 	}
 
-	prepareGrants(in)
 	if err := prepareOptions(env, in.References); err != nil {
 		return "", err
 	}

@@ -22,7 +22,7 @@ import { holds } from "./session.js";
  * @property {(record: Row) => boolean} [applies] whether a record offers the command, if the store allows it
  * @property {string} [shown] the optional members that the form does not fold, separated by spaces
  * @property {Record<string, Input>} [variants] further buttons on the screen of its list, with the members that each one sets
- * @property {string} [keptLists] lists that stay if the call omits them, so the form sends [] if the user empties such a field
+ * @property {string} [keptLists] lists and maps that stay if the call omits them, so the form sends [] or {} if the user empties such a field
  * @property {boolean} [confines] the command creates a credential, whose org_id starts as the selected organization
  * @property {boolean} [wholeCluster] no organization restricts the command, so its form offers none; the command line refuses --org
  * @property {boolean} [showsOrg] the form does not fold the organization
@@ -62,7 +62,7 @@ const table = {
   contract: { showsOrg: true, applies: isNotArchived },
   "contract.get": { byOrg: true },
   "contract.list": { byOrg: true },
-  "contract.set": { shown: "references field_order label defaults", keptLists: "references label" },
+  "contract.set": { shown: "references grants field_order label defaults", keptLists: "references grants renamed label" },
   "deployment.list": { idLinks: true, columns: "number status deployer_id object_count reason created_at" },
   "environment.create": { variants: { "New branch": { branch: true } } },
   "environment.list": { menu: true },

@@ -26,7 +26,7 @@ function offerButtons(offer) {
     const lifts = h("p", {}, h("strong", {}, h("bdi", {}, name)), " can make you offers again, and the open ones reappear.");
     return [answer("Unblock", "offer.accept", { fixed, name, intro: lifts, harmless: true })];
   }
-  const intro = h("p", {}, h("bdi", {}, offer.offered_by_name || offer.offered_by), " offers you ", owns ? "the ownership of " : offer.role ? `the role ${offer.role} in ` : `a ${offer.kind} with `,
+  const intro = h("p", {}, h("bdi", {}, offer.offered_by_name || offer.offered_by), " offers you ", owns ? "the ownership of " : offer.kind === "grant" ? `access as ${offer.role} to ` : offer.role ? `the role ${offer.role} in ` : `a ${offer.kind} with `,
     h("strong", {}, h("bdi", {}, name)), ". The sender chose these names.", owns && " Accepting ends its shares, and declining deletes it, unless a rule protects it.");
   return [
     answer("Accept", "offer.accept", { fixed, name, intro, harmless: !owns }),

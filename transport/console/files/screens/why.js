@@ -25,7 +25,7 @@ const verbs = { "scope.add_member": "added", "scope.add_members": "added", "scop
  * @param {AbortSignal} signal
  */
 async function entriesOf(reason, object, signal) {
-  const filters = reason.via === "ownership" ? [{ target_id: object, entity: "object", action: "create,ownership_transfer" }]
+  const filters = reason.via === "ownership" ? [{ target_id: reason.through_id ?? object, entity: "object", action: "create,ownership_transfer" }]
     : [reason.relationship_id, reason.membership_id, reason.projection_id, reason.tuple_id].filter(Boolean).map((id) => ({ target_id: id }));
   const found = await Promise.all(filters.map((filter) => {
     const load = pages("audit.entries", { ...filter, outcome: "ok", order: "-sequence", limit: 20 }, { at: param("at") });
@@ -54,7 +54,7 @@ export async function why(screen, question, object, signal) {
     answer.denied_by && h("p", {}, status("denied"), " by the rule ", holds("cluster.admin", "audit.read")
       ? h("a", { href: href("rules", answer.denied_by) }, denying?.name ?? shortID(answer.denied_by)) : h("bdi", {}, denying?.name ?? shortID(answer.denied_by))),
     answer.depends_on_data && h("p", {}, "A rule can still deny this, depending on the data."),
-    answer.why.length === 0 && !answer.denied_by && h("p", {}, "No ownership, share or relation tuple leads to it."),
+    answer.why.length === 0 && !answer.denied_by && h("p", {}, "No ownership, share, grant or relation tuple leads to it."),
     h("ul", { class: "reasons" }, answer.why.map((reason, i) => h("li", {},
       h("strong", {}, reasonText(reason, "link")),
       note(reason.level === "none" ? "grants nothing" : `grants ${reason.level}`, reason.cut && [": ", cutText(reason)]),

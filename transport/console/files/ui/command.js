@@ -116,7 +116,8 @@ export class CommandForm {
         const typed = c.read();
         const [value, changed] = [typed === undefined ? this.defaults[c.field.name] : typed, c.text() !== c.initial];
         if (value === undefined && c.field.required) throw new Error("is required");
-        if (changed && traitsOf(this.o.name).keptLists?.split(" ").includes(c.field.name)) input[c.field.name] = value ?? [];
+        const isKept = traitsOf(this.o.name).keptLists?.split(" ").includes(c.field.name);
+        if (changed && isKept) input[c.field.name] = value ?? (c.field.schema.items ? [] : {});
         else if (this.o.method !== "PATCH" || !this.#current || c.field.required) input[c.field.name] = value;
         else if (changed) input[c.field.name] = c.change(value, this.#current[c.field.name]);
       } catch (error) {

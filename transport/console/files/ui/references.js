@@ -1,15 +1,15 @@
-// The references of a contract, with their options and the progress of their builds.
-import { objectLink } from "../names.js";
+// The references and the grants of a contract, with their options and the progress of their builds.
+import { objectLink, scopes } from "../names.js";
 import { h, note } from "./dom.js";
 import { table } from "./table.js";
 import { count, status } from "./text.js";
 
 /** @type {Record<string, string>} */
-const options = { owned: "owned", existing: "existing objects", all_referrers: "all referrers" };
+const options = { owned: "owned", existing: "existing objects", all_referrers: "all referrers", inherit: "readers of the target inherit" };
 
 /**
  * Returns the status of a build, and the counters that the user may see.
- * @param {Row} reference
+ * @param {Row} declaration
  */
 function progressOf({ build }) {
   if (!build) return "";
@@ -32,6 +32,25 @@ export const referenceTable = (references) => table(references, {
     { title: "Target", cell: (r) => h("bdi", {}, r.type) },
     { title: "On delete", cell: (r) => r.on_delete },
     { title: "Options", cell: (r) => Object.keys(options).filter((name) => r[name]).map((name) => options[name]).join(", "), wrap: true },
+    { title: "Build", cell: progressOf, wrap: true },
+  ],
+});
+
+/** @param {Row} grant */
+function receiverOf({ to, to_scope: scope }) {
+  if (to) return h("code", {}, to);
+  if (scope === "organization") return "the organization of the object";
+  return /^scp_[0-9a-f]{32}$/.test(scope) ? scopes.link(scope) : h("bdi", {}, scope);
+}
+
+/** @param {Record<string, Row>} grants */
+export const grantTable = (grants) => table(Object.entries(grants).map(([name, g]) => /** @type {Row} */ ({ ...g, name })), {
+  label: "Grants",
+  columns: [
+    { title: "Name", cell: (g) => g.name },
+    { title: "To", cell: receiverOf, wrap: true },
+    { title: "Level", cell: (g) => g.level, width: 88 },
+    { title: "When", cell: (g) => (g.when ? h("code", {}, g.when) : "always"), wrap: true },
     { title: "Build", cell: progressOf, wrap: true },
   ],
 });

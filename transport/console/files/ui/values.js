@@ -4,7 +4,7 @@ import { principals, recordLink, titleOf } from "../names.js";
 import { screenOfID } from "../nouns.js";
 import { href } from "../url.js";
 import { facts, h, section } from "./dom.js";
-import { referenceTable } from "./references.js";
+import { grantTable, referenceTable } from "./references.js";
 import { secretView } from "./secret.js";
 import { table } from "./table.js";
 import { ago, bytes, count, idText, json, number, shortID, status, timeText, withoutDirectionMarks, words } from "./text.js";
@@ -104,7 +104,7 @@ export function recordView(record, omitted = /^$/) {
   return [
     h("div", { class: "record" }, facts(...names.filter((name) => !isLong(name)).map((name) => /** @type {[string, Child]} */ ([words(name), valueOf(record, name)])))),
     names.filter((name) => isLong(name) && Object.keys(record[name]).length > 0).map((name) => section(words(name), name === "references" && "schema" in record
-      ? referenceTable(record[name]) : (isLines(name) || isFlat(record[name])) && !/^(value|payload|result|data)$/.test(name)
+      ? referenceTable(record[name]) : name === "grants" && "schema" in record ? grantTable(record[name]) : (isLines(name) || isFlat(record[name])) && !/^(value|payload|result|data)$/.test(name)
       ? table(record[name].slice(0, 200).map((/** @type {Row} */ item) => ({ currency: record.currency, ...item })),
         { label: words(name), columns: (isLines(name) ? lineColumns : columnsFor)(record[name]) }) : json(words(name), record[name]))),
   ];
