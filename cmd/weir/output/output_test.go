@@ -64,7 +64,6 @@ func TestShow(t *testing.T) {
 			if err := output.Show(&b, row.format, []byte(row.reply)); err != nil {
 				t.Fatal(err)
 			}
-
 			if b.String() != row.want {
 				t.Errorf("got\n%s\nwant\n%s", b.String(), row.want)
 			}
@@ -154,6 +153,7 @@ func TestHintsOfTypes(t *testing.T) {
 			if err := (output.Layout{Shape: row.op.Output}).Show(&b, row.format, []byte(row.reply)); err != nil {
 				t.Fatal(err)
 			}
+
 			if b.String() != row.want {
 				t.Errorf("got\n%s\nwant\n%s", b.String(), row.want)
 			}
