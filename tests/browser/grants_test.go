@@ -21,8 +21,15 @@ func TestGrantsInTheConsole(t *testing.T) {
 	admin.must(t, "PUT", "/v1/contracts/remark", object{
 		"schema": object{}, "references": []object{{"path": "data.claim", "type": "claim", "inherit": true}},
 	})
-	claim := admin.create(t, "/v1/objects", object{"type": "claim", "data": object{"checker": reader.id}})
-	remark := admin.create(t, "/v1/objects", object{"type": "remark", "data": object{"claim": claim}})
+
+	writer := w.newUser(t, "Ivo Lund") // a grant from an administrator is not an offer
+	claim := writer.create(t, "/v1/objects", object{"type": "claim", "data": object{"checker": reader.id}})
+	remark := writer.create(t, "/v1/objects", object{"type": "remark", "data": object{"claim": claim}})
+
+	offers := newPage(t, w.store)
+	offers.signInWithKey(reader, "/offers")
+	offers.clickOn("button", "Accept: claim")
+	offers.waitText("dialog", "access as checker to claim")
 
 	p := newPage(t, w.store)
 	p.signInWithKey(admin, "/contracts/claim")
