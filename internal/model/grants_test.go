@@ -181,7 +181,7 @@ func TestMistakesInGrants(t *testing.T) {
 		{"to_scope: news", "scope: news", 16, "to_scope"},
 		{"news: {", "organization: {", 8, "a scope has that name too"},
 		{"level: write", "level: edit", 7, "one of read, write"},
-		{"level: write", "levle: write", 7, "write level"},
+		{"level: write", "levels: write", 7, "write level"},
 		{"data.status != 'draft'", "me = data.approver", 8, "me"},
 		{"inherit:", "inherits:", 13, "write inherit"},
 		{"type: expense,", "type: comment,", 12, "chain"},
