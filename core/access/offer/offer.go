@@ -18,7 +18,7 @@ import (
 
 // Ops are the operations on offers.
 var Ops = &op.Set{Noun: "offer", Group: "Access", Short: "Accept or decline grants from others", InOrgs: true, Doc: "An offer is a membership, " +
-	"relationship, relation tuple, grant, reference or ownership that another principal gave you without asking. "+
+	"relationship, relation tuple, grant, reference or ownership that another principal gave you without asking. " +
 	"It gives access and nothing else until you accept it."}
 
 // Input names an offer.
