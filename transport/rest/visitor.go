@@ -26,10 +26,15 @@ func namedInURL(r *http.Request) (name, id string) {
 	if id := r.PathValue("id"); id != "" {
 		return "id", id
 	}
-	if filter := r.URL.Query().Get("model_key"); filter != "" {
-		return "model_key", filter
+
+	query := r.URL.Query()
+	for _, name := range [...]string{"model_key", "through"} {
+		if value := query.Get(name); value != "" {
+			return name, value
+		}
 	}
-	return "scope_id", r.URL.Query().Get("scope_id")
+
+	return "scope_id", query.Get("scope_id")
 }
 
 // refuse returns the error for a malformed request. A public read without a credential gets it only if it names something that
