@@ -221,9 +221,10 @@ func (m *masker) mask(h *objects.Header, ways []op.Reason) *redaction.Mask {
 	return combine()
 }
 
-// limitTexts gives the rules of the object's owner the default texts, if the object belongs to an organization or is
-// public. The owner could otherwise show any value in a field that it cannot write, or that no contract and no
-// moderator has seen. The owner can also administer a scope, whose rules get them for the protected fields.
+// limitTexts gives the rules of the object's owner the default texts, if the object belongs to an organization, is
+// public, or gives access by its data. The owner could otherwise show any value in a field that it cannot write, or
+// that no contract and no moderator has seen. The owner can also administer a scope, whose rules get them for the
+// protected fields.
 func (m *masker) limitTexts(h *objects.Header, ways [][]redaction.Rule) {
 	choosesTexts := func(r redaction.Rule) bool {
 		isBelowOrg := r.Home != "" && !urn.IsValid(r.Home, urn.PrefixOrg)
@@ -251,7 +252,7 @@ func (m *masker) limitedFields(h *objects.Header, r redaction.Rule) []redaction.
 		return rules.WithoutTextsIfProtected(m.view, h, r.Fields)
 	}
 
-	if h.OrgID == "" && !tenancy.IsPublished(m.view, h) {
+	if h.OrgID == "" && !tenancy.IsPublished(m.view, h) && !grants.Applies(m.view, m.typeOfShared(h), "") {
 		return r.Fields
 	}
 
