@@ -19,7 +19,8 @@ import (
 	"github.com/weir-store/weir/internal/process"
 )
 
-var withPostgres = flag.Bool("postgres", false, "also rotate passwords in a PostgreSQL server from the Debian package postgresql")
+var withPostgres = flag.Bool("postgres", false,
+	"also run the tests with a PostgreSQL server from the Debian package postgresql")
 
 // postgres is a server on the loopback interface that checks passwords and logs every statement. Its user rotator may create
 // roles, and has no database and no other privilege.
