@@ -31,6 +31,8 @@ type history struct {
 	objects, imports, scopes []urn.ID
 	// public are the scopes that were made public. The others do not include them.
 	public []urn.ID
+	// tasks are the objects with grants.
+	tasks []urn.ID
 	// undo has calls that end a grant.
 	undo      []func()
 	revisions []uint64
@@ -162,7 +164,7 @@ func (h *history) sharedInto(as, object, scope urn.ID) (shared bool) {
 	h.script.View(func(v *op.View) {
 		d := v.Authorizer.Decide(v, op.Request{
 			Principal: as, Action: "read", Need: op.Read, Target: op.Object(object), Time: v.Time,
-			Explain: true, Blocks: true,
+			Explain: true, Blocks: true, OmitsInherited: true,
 		})
 		shared = slices.ContainsFunc(d.Reasons, func(why op.Reason) bool {
 			return why.Level >= op.Read && (why.FromScopeID == scope || why.FromScopeID == "" && why.ScopeID == scope)
@@ -271,8 +273,15 @@ func TestQueriesEqualTheirDefinition(t *testing.T) {
 			case 5, 6:
 				h.redacts = true
 			}
+			if seed%2 == 1 || seed%8 == 6 {
+				h.addGrants()
+			}
 			for step := range 200 {
 				h.change()
+				if len(h.tasks) > 0 {
+					h.changeGranted()
+					h.compareThrough()
+				}
 				if step%20 == 19 {
 					h.compareBehind()
 				}

@@ -54,7 +54,9 @@ func (h *history) changePublic() {
 
 // inPublicScope returns the objects that a caller reads because of a public scope, as a member or not.
 func (h *history) inPublicScope(as, scope urn.ID) (all []objects.Object) {
-	inScope := func(why op.Reason) bool { return why.Level >= op.Read && why.ScopeID == scope && why.FromScopeID == "" }
+	inScope := func(why op.Reason) bool {
+		return why.Level >= op.Read && why.ScopeID == scope && why.FromScopeID == "" && why.ThroughID == ""
+	}
 	h.script.View(func(v *op.View) {
 		v.Caller, v.PublicIn = op.Caller{ID: as}, scope
 		for _, id := range h.objects {

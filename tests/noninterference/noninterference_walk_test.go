@@ -61,6 +61,9 @@ var moves = []move{
 		contract.set {"type":"note","schema":true}
 		contract.archive {"type":"note"}
 		contract.set {"type":"note","schema":false,"description":"$text"}`},
+	{"grant on personal objects", newErrand + manyErrands},
+	{"grant in an organization", newOrg + newErrand},
+	{"grant to an offered member", inOrg + newErrand},
 	{"pipeline", inScope + newObject + `
 		scope.project {"id":"$scp","object_id":"$obj"}
 		pipeline.create {"name":"review","scope_id":"$scp","stages":[{"name":"draft"}]}

@@ -160,6 +160,7 @@ func newWorld(t *testing.T, s setting, errorf func(string, ...any)) *world {
 	w.root = root
 	if s.level != lastUnprotected {
 		root.play(`listing.publish {"visibility":"public"}`)
+		root.play(declareGrants)
 	}
 	if s.other {
 		root.play(`relationship.add {"parent_id":"$group","child_id":"carol"}`)
