@@ -37,6 +37,7 @@ func checkDecision(c *checkRun, row any) {
 		if p, ok := randomRow[identity.Principal](c, key.Principal, string(x.ID)); ok {
 			c.compareDecision(p.ID, x)
 		}
+		c.compareReceivers(x)
 	case *tuple.Row:
 		if o, ok := objects.Find(c.v, x.ObjectID); ok && x.ObjectID == o.ID {
 			c.compareDecision(x.SubjectID, o)

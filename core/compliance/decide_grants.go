@@ -8,9 +8,22 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/grants"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
+
+// checkGrants compares the stored access of an object with its data. row_integrity compares the indexes with the rows.
+func checkGrants(c *checkRun, row any) {
+	id := row.(*objects.Header).ID
+	for _, d := range grants.Verify(c.v, id) {
+		if d.Inherits() {
+			c.violation(id, "its data differ from the stored target of its reference with inherit")
+		} else {
+			c.violation(id, "its data differ from the stored receivers of the grant %s", d.Name)
+		}
+	}
+}
 
 // grantLevel returns the level that the grants of a contract give to a member of the object's organization.
 func (q *referenceQuery) grantLevel() op.Level {
@@ -74,4 +87,22 @@ func (q *referenceQuery) deniedToHeir(scope urn.ID) bool {
 	heir.byOffer = q.byOffer
 
 	return heir.denied(scope)
+}
+
+// compareReceivers compares the decisions for one reader of each grant of an object, and for the owner of its target.
+func (c *checkRun) compareReceivers(o *objects.Header) {
+	for held := range grants.Of(c.v, o) {
+		switch id := held.Receivers[0].ID; {
+		case held.IsToPrincipals():
+			c.compareDecision(id, o)
+		case held.IsToScope():
+			if m, ok := state.First(tenancy.In(c.v, id)); ok {
+				c.compareDecision(m.PrincipalID, o)
+			}
+		default:
+			if target, ok := objects.Find(c.v, id); ok {
+				c.compareDecision(target.OwnerID, o)
+			}
+		}
+	}
 }

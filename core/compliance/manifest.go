@@ -70,7 +70,7 @@ var extensions = []topic{
 var invariants = []topic{
 	{"every entity is registered", "registry_completeness"},
 	{"every caller has an identity", "session_integrity account_integrity agent_integrity"},
-	{"nothing is shared by default", "isolation_integrity environment_integrity decision_agreement"},
+	{"nothing is shared by default", "isolation_integrity environment_integrity grant_integrity decision_agreement"},
 	{"every change is audited", "trace_integrity trace_coverage"},
 	{"deletions leave a record", "tombstone_integrity purge_integrity erasure_integrity"},
 	{"deny rules take precedence", "rule_consistency decision_agreement"},
