@@ -64,7 +64,13 @@ func (q *Question) Answer(v *op.View, past state.View, at state.Time, publicIn u
 	r := q.request(v)
 	r.Time, r.Past = at, true
 	r.PublicIn, r.HiddenScopes = publicIn, hidden
-	return verdict(v.Authorizer.Decide(past, r))
+	partial := q.conceal(v, past, &r)
+
+	out := verdict(v.Authorizer.Decide(past, r))
+	out.Why = q.withoutMaskedTarget(v, past, out.Why)
+	out.Partial = partial
+
+	return out
 }
 
 // verdict returns the representation of a decision.

@@ -22,6 +22,7 @@ type Verdict struct {
 	Why           []op.Reason `json:"why" doc:"the reasons for the access"`
 	DeniedBy      *urn.ID     `json:"denied_by" doc:"the rule that denies the action; null if none does"`
 	DependsOnData bool        `json:"depends_on_data,omitempty" doc:"true if a rule with the condition when can still deny the action, by the data of the write"`
+	Partial       bool        `json:"partial,omitempty" doc:"true if the answer omits access by a grant or by inherit that you may not review"`
 }
 
 // Check answers whether a principal may perform an action. In a query about the past, it uses the
@@ -93,6 +94,7 @@ var Explain = op.NewQuery(Ops, op.Spec[Question, Account]{
 	if p, ok := identity.Find(v, in.about(v)); ok {
 		r := in.request(v)
 		r.HiddenScopes = in.hiddenScopes(v)
+		in.conceal(v, v.View, &r)
 		out.Rules = evaluateRules(v, p, r, ruleQuestion{paths: in.Paths, on: rules.AnySubject})
 	}
 	return out, nil
@@ -113,6 +115,7 @@ func answer(v *op.View, in Question, closed bool) (Verdict, error) {
 		r.PublicIn = op.AnyScope
 	}
 
+	partial := in.conceal(v, v.View, &r)
 	r.Explain = closed && (other || maySeeDenied(v, in))
 	d := v.Authorizer.Decide(v.View, r)
 	if d.Allowed && in.Paths != nil {
@@ -137,6 +140,8 @@ func answer(v *op.View, in Question, closed bool) (Verdict, error) {
 	}
 
 	out := verdict(d)
+	out.Why = in.withoutMaskedTarget(v, v.View, out.Why)
+	out.Partial = partial
 	out.DependsOnData = d.Allowed && DependsOnData(v.View, r, in.Paths)
 
 	return out, nil

@@ -28,7 +28,7 @@ func (all granted) addReasons(
 	why []op.Reason, v state.View, r *op.Request, s *tenancy.Subject, h *objects.Header,
 ) []op.Reason {
 	for _, held := range all {
-		if !held.IsToPrincipals() {
+		if !held.IsToPrincipals() || r.OmitsGranted {
 			continue
 		}
 

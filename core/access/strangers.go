@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/org"
@@ -20,7 +19,7 @@ func HiddenScopes(v *op.View, object urn.ID) (hidden op.ScopeSet) {
 	if object == "" || mayAskAboutOthers(v) {
 		return ""
 	}
-	for id := range tenancy.SharedInto(v.Now, objects.Granting(v.Now, object)) {
+	for id := range tenancy.SharedInto(v.Now, deciding(v.Now, object)) {
 		h, ok := tenancy.Find(v.Now, id)
 		if ok && h.WasPublic && !v.Decide("read", op.Read, op.Scope(id)).Allowed && !org.Reviews(v, op.Scope(id)) {
 			hidden = hidden.With(id)

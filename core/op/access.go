@@ -84,6 +84,8 @@ type Request struct {
 	OmitsOffers bool
 	// OmitsInherited leaves out the access that references with inherit give.
 	OmitsInherited bool
+	// OmitsGranted leaves out the access that grants to principals give.
+	OmitsGranted bool
 	// PublicIn is the scope whose public access counts, or AnyScope. No public access counts if it is empty.
 	PublicIn urn.ID
 	// HiddenScopes are the scopes whose members get nothing from a share into them, since the answer goes to a stranger.

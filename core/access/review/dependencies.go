@@ -1,10 +1,13 @@
 package review
 
 import (
+	"slices"
+
 	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/objects/grants"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules"
 	"github.com/weir-store/weir/core/state"
@@ -29,10 +32,27 @@ type dependencies struct {
 	outgoing []urn.ID
 	// hidden is op.Request.HiddenScopes.
 	hidden op.ScopeSet
+	// concealedIn returns the access by data that the answers omit.
+	concealedIn func(past state.View, object urn.ID) access.Concealed
+	// ofContract has the objects for each contract that has had a grant or a reference with inherit.
+	ofContract map[urn.ID][]urn.ID
+	// types are those of the objects.
+	types []string
 }
 
-func dependenciesOf(v state.View, q *access.Question, hidden op.ScopeSet) *dependencies {
-	d := &dependencies{view: v, known: map[urn.ID]bool{}, subject: q.PrincipalID, groups: map[urn.ID][]urn.ID{}, hidden: hidden}
+func dependenciesOf(v *op.View, q *access.Question, hidden op.ScopeSet) *dependencies {
+	d := &dependencies{
+		view: v.Now, known: map[urn.ID]bool{}, subject: q.PrincipalID, groups: map[urn.ID][]urn.ID{}, hidden: hidden,
+		ofContract: map[urn.ID][]urn.ID{}, types: []string{objects.FileType},
+	}
+	d.concealedIn = func(past state.View, object urn.ID) (c access.Concealed) {
+		if d.subject != v.Caller.ID {
+			c = access.ConcealedIn(v, past, object)
+		}
+
+		return c
+	}
+
 	d.add(system.Entity) // the feature level
 	for _, id := range d.principal(d.subject) {
 		d.rules(rules.TargetPrincipal, string(id))
@@ -106,6 +126,10 @@ func (d *dependencies) object(id urn.ID) {
 		return
 	}
 
+	if !slices.Contains(d.types, h.Type) {
+		d.types = append(d.types, h.Type)
+	}
+
 	if h.OrgID != "" {
 		d.add(h.OrgID)
 		d.member(h.OrgID, d.subject)
@@ -135,24 +159,36 @@ func (d *dependencies) object(id urn.ID) {
 
 	reached := reachedBy(d.view, d.subject)
 	eachShare(d.view, id, "", "", func(p *tenancy.Projection) bool {
-		d.publicShare(h, p)
-		if d.hidden.Has(p.ScopeID) {
-			return true
-		}
-		if sends(d.subject, p) {
-			org, _ := tenancy.OrgOf(d.view, p.ScopeID)
-			d.add(p.ID, p.ScopeID, org)
-			d.outgoing = []urn.ID{p.ScopeID, org}
-			d.rules(rules.TargetScope, string(p.ScopeID))
-			d.rules(rules.TargetConnector, string(d.subject.WithPrefix(urn.PrefixConnector)))
-		}
-		for _, m := range reached[p.ScopeID] {
-			d.add(p.ID, m.ID)
-			d.rules(rules.TargetScope, string(p.ScopeID))
-			d.membership(m)
-		}
+		d.share(p, reached)
 		return true
 	})
+
+	if p, ok := grants.PolicyOf(d.view, h.Type); ok { // update adds what its data name
+		d.add(p.ContractID)
+		d.ofContract[p.ContractID] = append(d.ofContract[p.ContractID], id)
+	}
+}
+
+// share adds what the access by a share depends on. reached is the result of reachedBy for the subject.
+func (d *dependencies) share(p *tenancy.Projection, reached map[urn.ID][]*tenancy.Membership) {
+	d.publicShare(p)
+	if d.hidden.Has(p.ScopeID) {
+		return
+	}
+
+	if sends(d.subject, p) {
+		org, _ := tenancy.OrgOf(d.view, p.ScopeID)
+		d.add(p.ID, p.ScopeID, org)
+		d.outgoing = []urn.ID{p.ScopeID, org}
+		d.rules(rules.TargetScope, string(p.ScopeID))
+		d.rules(rules.TargetConnector, string(d.subject.WithPrefix(urn.PrefixConnector)))
+	}
+
+	for _, m := range reached[p.ScopeID] {
+		d.add(p.ID, m.ID)
+		d.rules(rules.TargetScope, string(p.ScopeID))
+		d.membership(m)
+	}
 }
 
 // pastTuples returns the tuples to an object that a principal may ever have had, itself or by a group.
@@ -254,9 +290,16 @@ func (d *dependencies) update(past state.View, id urn.ID) (expires []expiry) {
 		if m, ok := tenancy.FindMembership(past, id); ok {
 			expires = append(expires, expiry{id, m.ExpiresAt})
 		}
+	case d.ofContract[id] != nil:
+		for _, object := range d.ofContract[id] {
+			if h, ok := objects.Find(past, object); ok {
+				d.byData(past, h)
+			}
+		}
 	case urn.IsValid(id, urn.PrefixObject):
 		if h, ok := objects.Find(past, id); ok {
 			d.add(h.OwnerID)
+			d.byData(past, h)
 			if h.HomeID != "" { // a promotion clears it
 				for _, m := range reachedBy(d.view, d.subject)[h.HomeID] {
 					d.add(m.ID)

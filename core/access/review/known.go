@@ -32,11 +32,15 @@ func seesHoldersOf(v *op.View, id urn.ID) bool {
 	return ok && seesMembers(v, t.SubjectID, t.IsAccepted(v.Now, v.Time))
 }
 
-// hides reports whether a reason in a state would reveal a member of a group to the caller.
-func hides(v *op.View, past state.View, way *op.Reason) bool {
+// hides reports whether a reason for the access to an object in a state would reveal a member of a group to the caller.
+func hides(v *op.View, past state.View, object urn.ID, way *op.Reason) bool {
 	switch {
 	case way.GroupID == "":
 		return false
+	case way.Via == op.ViaGrant:
+		if !seesGranted(v, way.GroupID, tenancy.OrgOfTarget(past, op.Object(object)), way.Givers.OfGrant) {
+			return true
+		}
 	case way.Via == op.ViaTuple && !seesHoldersOf(v, way.TupleID), way.Via != op.ViaTuple && !seesMembersOf(v, way.MembershipID):
 		return true
 	}
@@ -60,9 +64,9 @@ func (t *timeline) answerAt(past state.View, at state.Time) access.Verdict {
 
 // withoutHidden removes the hidden reasons from the answer to a question, and the access that depends on them.
 func withoutHidden(v *op.View, past state.View, q *access.Question, full access.Verdict) access.Verdict {
-	known := access.Verdict{Why: []op.Reason{}}
+	known := access.Verdict{Why: []op.Reason{}, Partial: full.Partial}
 	for _, way := range full.Why {
-		if !hides(v, past, &way) {
+		if !hides(v, past, q.ObjectID, &way) {
 			known.Why, known.Level = append(known.Why, way), max(known.Level, min(way.Level, full.Level))
 			known.DeniedBy = full.DeniedBy
 		}
@@ -88,6 +92,9 @@ func neverReached(v *op.View, q *access.Question, p period) bool {
 	if owner || s.first(v.Caller.ID) != (way{}) {
 		return false
 	}
+
 	s.findOwners()
-	return !slices.Contains(s.owners, v.Caller.ID) && (s.home == "" || s.first(v.Caller.ID) == way{})
+	s.findReceivers()
+
+	return s.first(v.Caller.ID) == way{}
 }

@@ -105,6 +105,8 @@ type reviewWorld struct {
 	// connector is nil in worlds without one. imported is the only object that it receives.
 	connector *testkit.Importer
 	imported  urn.ID
+	// byData is set in worlds with grants and inherit.
+	byData bool
 }
 
 var kindOfPrefix = map[string]string{"scp": "scope", "org": "org", "obj": "object", "tup": "tuple", "rul": "rule", "mem": "membership", "svc": "group", "rel": "relationship"}
@@ -135,6 +137,9 @@ func newReviewWorld(t *testing.T, seed uint64) *reviewWorld {
 	}
 	if seed%2 == 1 {
 		w.connect(script)
+	}
+	if seed%4 >= 2 {
+		w.useData()
 	}
 	return w
 }
@@ -234,7 +239,7 @@ func (w *reviewWorld) change(text string) {
 			w.remember(text, reply)
 			return
 		}
-		if f, ok := fault.Of(err); !ok || f.Code == fault.Internal || f.Code == fault.ValidationFailed && f.Items != nil {
+		if f, ok := fault.Of(err); !ok || f.Code == fault.Internal || f.Code == fault.ValidationFailed && f.Items != nil && !refusesTarget(text) {
 			w.t.Fatalf("%s: %v", text, err)
 		}
 	}
@@ -322,7 +327,7 @@ func TestWhoAgreesWithCheck(t *testing.T) {
 	t.Parallel()
 	worlds(t, func(w *reviewWorld) {
 		for range 60 {
-			w.change(w.pick(changes))
+			w.step()
 		}
 		last := w.Engine.Published()
 		w.compareWho("")
@@ -335,9 +340,9 @@ func TestDecisionsAgreeWithCompliance(t *testing.T) {
 	t.Parallel()
 	worlds(t, func(w *reviewWorld) {
 		for range 60 {
-			w.change(w.pick(changes))
+			w.step()
 		}
-		for _, r := range askAt[op.Page[compliance.Result]](w, compliance.Run.Name, compliance.RunInput{Checks: "decision_agreement"}, "").Items {
+		for _, r := range askAt[op.Page[compliance.Result]](w, compliance.Run.Name, compliance.RunInput{Checks: "decision_agreement,grant_integrity"}, "").Items {
 			if r.Outcome != compliance.Passed {
 				w.t.Errorf("%+v", r)
 			}
@@ -377,7 +382,7 @@ func TestHistoryAgreesWithCheck(t *testing.T) {
 	worlds(t, func(w *reviewWorld) {
 		first := w.Engine.Published()
 		for range 60 {
-			w.change(w.pick(changes))
+			w.step()
 		}
 		q := access.Question{PrincipalID: urn.ID(w.pick(w.known["user"])), Action: w.pick([]string{"read", "read", "restore"}), ObjectID: urn.ID(w.pick(w.known["object"]))}
 		in := map[string]any{"object_id": q.ObjectID, "action": q.Action}
@@ -414,7 +419,7 @@ func TestReadersOfPeriodAgreeWithCheck(t *testing.T) {
 	worlds(t, func(w *reviewWorld) {
 		first := w.Engine.Published()
 		for range 60 {
-			w.change(w.pick(changes))
+			w.step()
 		}
 		object := w.pick(w.known["object"])
 		moments := w.moments(first)
@@ -423,7 +428,7 @@ func TestReadersOfPeriodAgreeWithCheck(t *testing.T) {
 			moments = moments[1:]
 		}
 		var want, got []string
-		for _, user := range slices.Concat(w.known["service"], w.known["group"], w.known["user"]) {
+		for _, user := range slices.Concat([]string{"root"}, w.known["service"], w.known["group"], w.known["user"]) {
 			since, level := state.Time(0), op.None
 			for _, m := range moments {
 				switch v := w.check(user, object, m.at); {

@@ -32,6 +32,10 @@ type pastSources struct {
 	own bool
 	// hidden is timeline.hidden.
 	hidden op.ScopeSet
+	// byData and ofTarget are as in sources. targets has the results of target.
+	byData   receivers
+	ofTarget bool
+	targets  map[urn.ID]*pastSources
 }
 
 // findOwners sets the owners in the period, sorted, and the home.
@@ -50,10 +54,13 @@ func (s *pastSources) findOwners() {
 	s.owners = slicesx.SortUnique(s.owners)
 }
 
-// entries calls visit for the audit entries of successful changes of the object and its shares that
-// match a filter, until the end of the period.
+// entries calls visit for the audit entries of successful changes that match a filter, until the end of the period.
+// Without a target in the filter, they are those of the object and its shares.
 func (s *pastSources) entries(filter audit.Filter, visit func(e *chain.Entry) bool) (more bool) {
-	filter.Outcome, filter.TargetID, filter.Until = chain.OK, s.object, s.period.until
+	filter.Outcome = chain.OK
+	filter.TargetID = cmp.Or(filter.TargetID, s.object)
+	filter.Until = s.period.until
+
 	more = true
 	for after, left := uint64(0), true; left && more; {
 		after, left = audit.Walk(s.v, filter, after, false, func(e *chain.Entry) bool {
@@ -124,13 +131,22 @@ func (s *pastSources) first(principal urn.ID) way {
 			consider(way{stage: stageMember, scope: p.ScopeID})
 		}
 		for _, m := range reached[p.ScopeID] {
-			if s.lived(m) && !s.hidden.Has(p.ScopeID) && (s.own || m.PrincipalID == principal || seesMembersOf(s.v, m.ID)) {
+			if s.isSearched(p.ScopeID, m, principal) {
 				consider(way{stage: stageMember, scope: p.ScopeID, id: m.ID})
 			}
 		}
 		return true
 	})
-	return first
+	if (first != way{}) {
+		return first
+	}
+
+	return s.firstByData(principal, reached)
+}
+
+// isSearched reports whether the search finds a principal by a membership that reaches a scope.
+func (s *pastSources) isSearched(scope urn.ID, m *tenancy.Membership, principal urn.ID) bool {
+	return s.lived(m) && !s.hidden.Has(scope) && (s.own || m.PrincipalID == principal || seesMembersOf(s.v, m.ID))
 }
 
 // unfinished is a principal whose access continues on the next page: the moment up to which it is
@@ -167,10 +183,13 @@ type pastReaders struct {
 }
 
 // pastReaders returns a page of the principals that could read the object in a period.
-func (in *WhoInput) pastReaders(v *op.View, p period, start path, rest *unfinished) op.Page[Reader] {
+func (in *WhoInput) pastReaders(v *op.View, p period, start path, rest *unfinished) (page op.Page[Reader]) {
 	l := pastReaders{pastSources: &pastSources{v: v, object: objects.Granting(v.Now, in.ID), period: p}, target: in.ID, size: in.Size(), decisions: maxDecisions}
 	l.hidden = access.HiddenScopes(v, in.ID)
 	l.findOwners()
+	l.findReceivers()
+	defer func() { page.Warning = warningIf(l.byData.partial || access.ConcealedIn(v, v.Now, in.ID).Partial) }()
+
 	if rest != nil {
 		changes := p.changes(v, rest.sequence)
 		defer changes.Close()
@@ -184,7 +203,7 @@ func (in *WhoInput) pastReaders(v *op.View, p period, start path, rest *unfinish
 	changes := p.changes(v, p.start.sequence)
 	defer changes.Close()
 	seen := 0
-	search := sources{v: v, view: v.Now, object: l.object, past: l.pastSources, hidden: l.hidden}
+	search := sources{v: v, view: v.Now, object: l.object, past: l.pastSources, hidden: l.hidden, byData: l.byData}
 	search.visit = func(at path, c candidate) bool {
 		seen++
 		if c.principal != "" && l.first(c.principal) == c.way && !l.list(at, changes, &unfinished{moment: p.start, principal: c.principal}) {

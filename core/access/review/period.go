@@ -6,6 +6,7 @@ import (
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/objects/grants"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 )
@@ -49,13 +50,13 @@ func newPeriod(v *op.View, since, until state.Time) (period, *fault.Fault) {
 }
 
 // changes returns the changes in the period after an audit entry, except changes to the data of
-// objects, which change no access. A new version of an import can end its withdrawal.
+// objects that change no access. A new version of an import can end its withdrawal.
 func (p *period) changes(v *op.View, after uint64) *audit.Changes {
 	return audit.FindChanges(v, after, p.until, func(c *audit.Change) bool {
 		if c.Entity != op.EntityObject || c.Action != "update" {
 			return true
 		}
 		h, ok := objects.Find(v.Now, c.TargetID)
-		return ok && h.IsImport()
+		return ok && (h.IsImport() || grants.ChangedAt(v, c.Revision, h))
 	})
 }

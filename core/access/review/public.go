@@ -3,7 +3,6 @@ package review
 import (
 	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/audit/reads"
-	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules"
 	"github.com/weir-store/weir/core/state"
@@ -30,7 +29,7 @@ func audienceAnswer(v *op.View, past state.View, at state.Time, q access.Questio
 	if q.PrincipalID == op.AnyUser && answer.Allowed {
 		q.PrincipalID = op.Visitor
 		if q.Answer(v, past, at, op.AnyScope, "").Allowed {
-			return access.Verdict{Why: []op.Reason{}}
+			return access.Verdict{Why: []op.Reason{}, Partial: answer.Partial}
 		}
 	}
 	return answer
@@ -38,7 +37,7 @@ func audienceAnswer(v *op.View, past state.View, at state.Time, q access.Questio
 
 // public searches the audiences after a position.
 func (s *sources) public(p path) bool {
-	if !s.mayBePublic() {
+	if s.ofTarget || !s.mayBePublic() {
 		return true
 	}
 	for _, id := range [...]urn.ID{op.AnyUser, op.Visitor} {
@@ -51,6 +50,10 @@ func (s *sources) public(p path) bool {
 
 // mayBePublic reports whether a scope may publish the object at the time or in the period of the search.
 func (s *sources) mayBePublic() bool {
+	if hasPolicy(s.view, s.object) {
+		return true
+	}
+
 	if s.past == nil {
 		_, published := state.First(tenancy.Published(s.view, s.object))
 		return published
@@ -64,7 +67,7 @@ func wasPublic(v state.View, scope urn.ID) bool {
 }
 
 // publicShare adds what the public access by a share depends on, if its scope has ever been public.
-func (d *dependencies) publicShare(object *objects.Header, p *tenancy.Projection) {
+func (d *dependencies) publicShare(p *tenancy.Projection) {
 	if !wasPublic(d.view, p.ScopeID) {
 		return
 	}
@@ -73,7 +76,7 @@ func (d *dependencies) publicShare(object *objects.Header, p *tenancy.Projection
 	for h := range tenancy.Lineage(d.view, p.ScopeID) {
 		d.add(h.ID)
 		if _, ok := audiences[d.subject]; ok { // a strict read policy excludes calls without a credential
-			d.add(reads.PolicyIDs(h.ID, object.Type, objects.FileType)...)
+			d.add(reads.PolicyIDs(h.ID, d.types...)...)
 		}
 	}
 }

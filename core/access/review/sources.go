@@ -22,8 +22,10 @@ type way struct {
 	stage stage
 	// scope is the scope that the object is shared into.
 	scope urn.ID
-	// id is the tuple or the membership; empty for a connector.
+	// id is the tuple, the membership, or the group that a grant names; empty for a connector.
 	id urn.ID
+	// through is the target from which the object inherits the way, if it does.
+	through urn.ID
 }
 
 // stage is the kind of a way. The stages are searched in this order.
@@ -34,26 +36,38 @@ const (
 	stageOwner  stage = "owner"
 	stageTuple  stage = "tuple"
 	stageMember stage = "member"
+
+	stageGrant        stage = "grant"
+	stageGrantedScope stage = "granted-scope"
+	stageThrough      stage = "through"
 )
 
 // wayOf returns the way that a reason describes.
 func wayOf(r *op.Reason) way {
-	switch r.Via {
-	case op.ViaOwnership:
-		return way{stage: stageOwner}
-	case op.ViaTuple:
-		return way{stage: stageTuple, id: r.TupleID}
+	w := way{stage: stageMember, scope: cmp.Or(r.FromScopeID, r.ScopeID), id: r.MembershipID}
+	switch {
+	case r.Via == op.ViaOwnership:
+		w = way{stage: stageOwner}
+	case r.Via == op.ViaTuple:
+		w = way{stage: stageTuple, id: r.TupleID}
+	case r.Via == op.ViaGrant:
+		w = way{stage: stageGrant, id: r.GroupID}
+	case r.Grant != "":
+		w.stage = stageGrantedScope
 	}
-	return way{stage: stageMember, scope: cmp.Or(r.FromScopeID, r.ScopeID), id: r.MembershipID}
+
+	w.through = r.ThroughID
+
+	return w
 }
 
 // compare orders ways roughly as they are searched.
 func (w way) compare(other way) int {
-	return cmp.Or(slices.Index(stages, w.stage)-slices.Index(stages, other.stage),
+	return cmp.Or(cmp.Compare(w.through, other.through), slices.Index(stages, w.stage)-slices.Index(stages, other.stage),
 		strings.Compare(string(w.scope), string(other.scope)), strings.Compare(string(w.id), string(other.id)))
 }
 
-var stages = []stage{stagePublic, stageOwner, stageTuple, stageMember}
+var stages = []stage{stagePublic, stageOwner, stageTuple, stageMember, stageGrant, stageGrantedScope, stageThrough}
 
 // candidate is a principal that may have access by a way.
 type candidate struct {
@@ -85,7 +99,11 @@ func (p path) valid() bool {
 		return len(p) == 2
 	case stageTuple:
 		return len(p) >= 2 && urn.IsValid(p[1], urn.PrefixTuple) // a position in a group may follow
-	case stageMember:
+	case stageGrant:
+		return len(p) >= 2 // a position in a group may follow
+	case stageThrough:
+		return len(p) == 2 || (len(p) > 2 && p[2:].valid())
+	case stageMember, stageGrantedScope:
 		for i, id := range p[1:] {
 			switch {
 			case urn.IsValid(id, urn.PrefixScope, urn.PrefixOrg):
@@ -113,29 +131,31 @@ type sources struct {
 	hidden op.ScopeSet
 	// past is set for a period: then the search includes what has ended, and view is the newest state.
 	past *pastSources
+	// byData are the receivers at the time or in the period.
+	byData receivers
+	// ofTarget reports that another object inherits the access to this one.
+	ofTarget bool
 }
 
-// after continues the search after a position; an empty one is the start.
-func (s *sources) after(p path) {
-	if len(p) == 0 || stage(p[0]) == stagePublic {
-		if !s.public(p) {
-			return
+// after continues the search after a position; an empty one is the start. It returns false if visit has ended it.
+func (s *sources) after(p path) bool {
+	searches := []func(path) bool{
+		s.public, s.owners, s.tuples, s.shares, s.grantedPrincipals, s.grantedScopes, s.inherited,
+	}
+
+	for i, search := range searches {
+		if len(p) > 0 && stage(p[0]) != stages[i] {
+			continue
 		}
+
+		if !search(p) {
+			return false
+		}
+
 		p = nil
 	}
-	if len(p) == 0 || stage(p[0]) == stageOwner {
-		if !s.owners(p) {
-			return
-		}
-		p = nil
-	}
-	if len(p) == 0 || stage(p[0]) == stageTuple {
-		if !s.tuples(p) {
-			return
-		}
-		p = nil
-	}
-	s.shares(p)
+
+	return true
 }
 
 func (s *sources) owners(p path) bool {
@@ -194,20 +214,21 @@ func (s *sources) holders(r *tuple.Row, p path) bool {
 }
 
 // shares searches the scopes that the object is shared into.
-func (s *sources) shares(p path) {
+func (s *sources) shares(p path) bool {
 	start := path{urn.ID(stageMember)}
 	last := urn.ID("")
 	if len(p) > 1 {
 		last = p[1]
 		if h, ok := tenancy.Find(s.view, last); ok && !s.scope(start.then(last), last, h, p[2:]) {
-			return
+			return false
 		}
 	}
 	var home urn.ID
 	if s.past != nil {
 		home = s.past.home
 	}
-	eachShare(s.view, s.object, home, last, func(into *tenancy.Projection) bool {
+
+	search := func(into *tenancy.Projection) bool {
 		at, c := start.then(into.ScopeID), candidate{}
 		if into.Outgoing {
 			c = candidate{into.ScopeID.WithPrefix(urn.PrefixService), way{stage: stageMember, scope: into.ScopeID}}
@@ -217,7 +238,15 @@ func (s *sources) shares(p path) {
 		}
 		h, ok := tenancy.Find(s.view, into.ScopeID)
 		return !ok || !into.Live() && s.past == nil || s.scope(at, into.ScopeID, h, nil)
+	}
+
+	more := true
+	eachShare(s.view, s.object, home, last, func(into *tenancy.Projection) bool {
+		more = search(into)
+		return more
 	})
+
+	return more
 }
 
 // eachShare calls fn with the projections of an object after a scope, until it returns false. For an
@@ -288,7 +317,7 @@ func (s *sources) members(at path, into, scope urn.ID, p path) bool {
 	for m := range tenancy.MembersAfter(s.view, scope, last) {
 		c := candidate{}
 		if s.counts(m) {
-			c = candidate{m.PrincipalID, way{stageMember, into, m.ID}}
+			c = candidate{m.PrincipalID, way{stage: stageMember, scope: into, id: m.ID}}
 		}
 		if !s.visit(at.then(m.ID), c) || !s.group(at.then(m.ID), into, m, nil) {
 			return false
@@ -315,7 +344,7 @@ func (s *sources) group(at path, into urn.ID, m *tenancy.Membership, p path) boo
 		return true
 	}
 	for position, member := range members(s.view, m.PrincipalID, relation.Position(p)) {
-		if !s.visit(slices.Concat(at, path(position)), candidate{member, way{stageMember, into, m.ID}}) {
+		if !s.visit(slices.Concat(at, path(position)), candidate{member, way{stage: stageMember, scope: into, id: m.ID}}) {
 			return false
 		}
 	}

@@ -47,7 +47,7 @@ type timeline struct {
 // begin sets the first moment and its answer.
 func (t *timeline) begin(m moment) {
 	t.moment = m
-	t.depends = dependenciesOf(t.v.Now, &t.question, t.hidden)
+	t.depends = dependenciesOf(t.v, &t.question, t.hidden)
 	t.decide(slices.Clone(t.depends.ids))
 }
 
@@ -118,6 +118,12 @@ func (t *timeline) nextExpiry() state.Time {
 }
 
 func same(a, b *access.Verdict) bool {
-	return a.Allowed == b.Allowed && a.Level == b.Level && slices.Equal(a.Why, b.Why) &&
+	sameWay := func(x, y op.Reason) bool {
+		x.Givers = y.Givers // answers do not show them
+		return x == y
+	}
+
+	return a.Allowed == b.Allowed && a.Level == b.Level && a.Partial == b.Partial &&
+		slices.EqualFunc(a.Why, b.Why, sameWay) &&
 		(a.DeniedBy == nil) == (b.DeniedBy == nil) && (a.DeniedBy == nil || *a.DeniedBy == *b.DeniedBy)
 }

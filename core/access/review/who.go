@@ -132,7 +132,11 @@ func (in *WhoInput) readers(v *op.View, start path) op.Page[Reader] {
 	page := op.EagerBuilder[Reader]{Paging: in.Paging, MaxRows: op.PageScan}
 	r := op.Request{Action: "read", Target: op.Object(in.ID), Need: op.Read, Time: v.At, Past: v.Past(), Environment: v.Environment()}
 	r.HiddenScopes = access.HiddenScopes(v, in.ID)
+	concealed := access.ConcealedIn(v, v.View, in.ID)
+	concealed.Restrict(&r)
+
 	search := sources{v: v, view: v.View, at: v.At, object: objects.Granting(v.Now, in.ID), hidden: r.HiddenScopes}
+	search.byData.add(v, v.View, search.object, false)
 	search.visit = func(p path, c candidate) bool {
 		d, ok := c.decide(v, r)
 		reader := newReader(c.principal)
@@ -142,7 +146,21 @@ func (in *WhoInput) readers(v *op.View, start path) op.Page[Reader] {
 		return page.Add(reader, ok, p.cursor())
 	}
 	search.after(start)
-	return page.Page()
+
+	out := page.Page()
+	out.Warning = warningIf(concealed.Partial)
+
+	return out
+}
+
+// warningIf returns the warning of a list that is partial.
+func warningIf(partial bool) string {
+	if !partial {
+		return ""
+	}
+
+	return "the list omits the access by grants and by inherit that you may not review; " +
+		"ask an owner or an auditor of the organization, or a holder of audit.read"
 }
 
 // writesDependOnData reports whether a rule with when can deny a principal a change that its level allows.
