@@ -47,7 +47,7 @@ func (c *Concealed) add(v *op.View, past state.View, h *objects.Header) {
 		return
 	}
 
-	reviews := org.Reviews(v, op.Object(h.ID))
+	reviews := h.OrgID != "" && org.Reviews(v, op.Object(h.ID)) // not for the time before an adoption
 	for i := range p.Declarations {
 		d := &p.Declarations[i]
 		switch {
@@ -60,18 +60,19 @@ func (c *Concealed) add(v *op.View, past state.View, h *objects.Header) {
 			c.Inherited = c.Inherited || d.Inherits()
 			c.Granted = c.Granted || d.IsToPrincipals()
 			c.Partial = true
-		case d.Inherits() && !reviews:
-			c.addTarget(v, past, h)
+		case d.Inherits():
+			c.addTarget(v, past, h, reviews)
 		}
 	}
 }
 
 // addTarget conceals the readers of the target unless the caller may review that. A missing one counts as hidden.
-func (c *Concealed) addTarget(v *op.View, past state.View, h *objects.Header) {
+// A reviewer of the organization may review each target that counts.
+func (c *Concealed) addTarget(v *op.View, past state.View, h *objects.Header, reviewsOrg bool) {
 	target, ok := grants.Named(past, h)
 	if !ok || authorizeAboutOthers(v, op.Object(target.ID)) != nil {
 		c.Inherited = true
-		c.Partial = true
+		c.Partial = c.Partial || !reviewsOrg
 
 		return
 	}

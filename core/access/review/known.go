@@ -32,7 +32,7 @@ func seesHoldersOf(v *op.View, id urn.ID) bool {
 	return ok && seesMembers(v, t.SubjectID, t.IsAccepted(v.Now, v.Time))
 }
 
-// hides reports whether a reason for the access to an object in a state would reveal a member of a group to the caller.
+// hides reports whether a reason for an object in a state would reveal a member of a group to the caller.
 func hides(v *op.View, past state.View, object urn.ID, way *op.Reason) bool {
 	switch {
 	case way.GroupID == "":
