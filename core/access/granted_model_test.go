@@ -195,7 +195,7 @@ func (m *dataModel) call(as string, c op.Call, in map[string]any) (out dataReply
 	c.Input, _ = json.Marshal(in)
 	reply, err := m.Callers[as].Run(m.t.Context(), &c)
 	if f, isFault := fault.Of(err); err != nil && (!isFault || f.Code == fault.Internal) {
-		m.t.Fatalf("%s %s %s: %v", as, c.Op, c.Input, err)
+		m.t.Fatalf("%s failed to run %s %s: %v", as, c.Op, c.Input, err)
 	}
 
 	if err != nil {

@@ -94,7 +94,7 @@ var checks = []*check{
 	{policy, "tuple_rules", "tuple rules for organizations, scopes and objects do not imply roles; such a rule has no effect and causes a warning", "tenancy/tuple", forRows(checkTupleRule, key.TupleRule)},
 	{integrity, "job_consistency", "every job is in the indexes of its status, and the counts of queues, groups and concurrency keys match the leases", "scheduling/job", checkJobs},
 	{integrity, "unique_integrity", "every active object has the row of its current values under each unique constraint, and no other object has one", "objects", forRows(checkUnique, key.Object)},
-	{integrity, "grant_integrity", "the stored receivers of each grant, and the stored target of each reference with inherit, are those that the data of the object name", "objects", forRows(checkGrants, key.Object)},
+	{integrity, "grant_integrity", grantsDoc, "objects", forRows(checkGrants, key.Object)},
 	{integrity, "file_integrity", "every file has a parent that can have files, every active one is found by its key, and every version has its bytes", "objects", checkFiles},
 	{integrity, "purge_integrity", "purged objects have no key and no content, the newest version of an active object is hot, and the parts of cold versions are kept", "objects", forRows(checkPurge, key.ObjectVersion)},
 	{integrity, "setting_integrity", "every setting has a valid key and value, and the counts of each scope match its settings", "tenancy/setting", forRows(checkSetting, setting.Spaces()...)},

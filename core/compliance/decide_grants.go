@@ -13,6 +13,9 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
+const grantsDoc = "the stored receivers of each grant, and the stored target of each reference with inherit, are " +
+	"those that the data of the object name"
+
 // checkGrants compares the stored access of an object with its data. row_integrity compares the indexes with the rows.
 func checkGrants(c *checkRun, row any) {
 	id := row.(*objects.Header).ID

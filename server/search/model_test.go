@@ -276,6 +276,7 @@ func TestQueriesEqualTheirDefinition(t *testing.T) {
 			if seed%2 == 1 || seed%8 == 6 {
 				h.addGrants()
 			}
+
 			for step := range 200 {
 				h.change()
 				if len(h.tasks) > 0 {

@@ -314,5 +314,6 @@ func (d *dependencies) update(past state.View, id urn.ID) (expires []expiry) {
 			}
 		}
 	}
+
 	return expires
 }

@@ -18,16 +18,18 @@ func TestReviewsOfAccessByData(t *testing.T) {
 }
 
 const (
+	toDesk     = `"d":{"to_scope":"app/desk","when":"data.open = true"}}}`
 	setNote    = `root:contract.set {"type":"note","schema":{},"grants":`
-	setComment = `root:contract.set {"type":"comment","schema":{},"references":[{"path":"data.on","type":"note","inherit":`
+	setComment = `root:contract.set {"type":"comment","schema":{},` +
+		`"references":[{"path":"data.on","type":"note","inherit":`
 )
 
 // dataChanges are the further changes of a world with grants and inherit.
 var dataChanges = []string{
 	setNote + `{"a":{"to":"data.to","level":"write"},"b":{"to":"data.also"},` +
-		`"c":{"to_scope":"organization","when":"data.open = true"},"d":{"to_scope":"app/desk","when":"data.open = true"}}}`,
+		`"c":{"to_scope":"organization","when":"data.open = true"},` + toDesk,
 	setComment + `true}]}`,
-	setNote + `{"a":{"to":"data.to"},"c":{"to_scope":"organization"},"d":{"to_scope":"app/desk","when":"data.open = true"}}}`,
+	setNote + `{"a":{"to":"data.to"},"c":{"to_scope":"organization"},` + toDesk,
 	setComment + `false}]}`,
 	`build`, `build`, `build`, `decline`, `decline`, `accept`,
 	`object.update {"id":"$note","data":{"to":["$user","$group"],"also":"$user"}}`,

@@ -138,9 +138,11 @@ func newReviewWorld(t *testing.T, seed uint64) *reviewWorld {
 	if seed%2 == 1 {
 		w.connect(script)
 	}
+
 	if seed%4 >= 2 {
 		w.useData()
 	}
+
 	return w
 }
 
@@ -239,7 +241,10 @@ func (w *reviewWorld) change(text string) {
 			w.remember(text, reply)
 			return
 		}
-		if f, ok := fault.Of(err); !ok || f.Code == fault.Internal || f.Code == fault.ValidationFailed && f.Items != nil && !refusesTarget(text) {
+
+		f, ok := fault.Of(err)
+		isInvalid := ok && f.Code == fault.ValidationFailed && f.Items != nil && !refusesTarget(text)
+		if !ok || f.Code == fault.Internal || isInvalid {
 			w.t.Fatalf("%s: %v", text, err)
 		}
 	}
@@ -342,7 +347,9 @@ func TestDecisionsAgreeWithCompliance(t *testing.T) {
 		for range 60 {
 			w.step()
 		}
-		for _, r := range askAt[op.Page[compliance.Result]](w, compliance.Run.Name, compliance.RunInput{Checks: "decision_agreement,grant_integrity"}, "").Items {
+
+		in := compliance.RunInput{Checks: "decision_agreement,grant_integrity"}
+		for _, r := range askAt[op.Page[compliance.Result]](w, compliance.Run.Name, in, "").Items {
 			if r.Outcome != compliance.Passed {
 				w.t.Errorf("%+v", r)
 			}

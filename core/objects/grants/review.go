@@ -39,7 +39,7 @@ func Verify(v *op.View, object urn.ID) (differing []*Declaration) {
 
 	p, _ := PolicyOf(v.Now, h.Type)
 	data, f := canon.Parse(backfill.Content(v, h.ID, h.Version))
-	e, err := newEvaluator(v.Now, p)
+	e, err := newEvaluator(v.Now, v.Now, p)
 	if f != nil || err != nil {
 		return nil
 	}
