@@ -26,7 +26,7 @@ type Concealed struct {
 	Partial bool
 }
 
-// ConcealedIn returns what the caller, with its current rights, may not learn about an object in a state.
+// ConcealedIn returns the access to an object in a state that the current rights of the caller do not cover.
 func ConcealedIn(v *op.View, past state.View, object urn.ID) (c Concealed) {
 	h, ok := objects.Find(past, deciding(v.Now, object))
 	if ok && !mayAskAboutOthers(v) {
@@ -100,7 +100,7 @@ func isMasked(v *op.View, object urn.ID, path rename.Path) bool {
 func (c *Concealed) Restrict(r *op.Request) {
 	r.HiddenScopes += c.Scopes
 	r.OmitsGranted = c.Granted
-	r.OmitsInherited = c.Inherited && !isAudience(r.Principal) // a public target is no secret
+	r.OmitsInherited = c.Inherited && !isAudience(r.Principal) // each user can see a public target
 }
 
 // conceal restricts a request about another principal in a state, and returns Verdict.Partial.

@@ -95,7 +95,8 @@ func (q *referenceQuery) deniedToHeir(scope urn.ID) bool {
 // compareReceivers compares the decisions for one reader of each grant of an object, and for the owner of its target.
 func (c *checkRun) compareReceivers(o *objects.Header) {
 	for held := range grants.Of(c.v, o) {
-		switch id := held.Receivers[0].ID; {
+		id := held.Receivers[0].ID
+		switch {
 		case held.IsToPrincipals():
 			c.compareDecision(id, o)
 		case held.IsToScope():

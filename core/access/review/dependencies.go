@@ -163,13 +163,13 @@ func (d *dependencies) object(id urn.ID) {
 		return true
 	})
 
-	if p, ok := grants.PolicyOf(d.view, h.Type); ok { // update adds what its data name
+	if p, ok := grants.PolicyOf(d.view, h.Type); ok { // update adds its receivers
 		d.add(p.ContractID)
 		d.ofContract[p.ContractID] = append(d.ofContract[p.ContractID], id)
 	}
 }
 
-// share adds what the access by a share depends on. reached is the result of reachedBy for the subject.
+// share adds the dependencies of a share. reached is the result of reachedBy for the subject.
 func (d *dependencies) share(p *tenancy.Projection, reached map[urn.ID][]*tenancy.Membership) {
 	d.publicShare(p)
 	if d.hidden.Has(p.ScopeID) {

@@ -42,7 +42,8 @@ func (r *receivers) add(v *op.View, past state.View, object urn.ID, own bool) {
 	}
 
 	for held := range grants.Of(past, h) {
-		switch id := held.Receivers[0].ID; {
+		id := held.Receivers[0].ID
+		switch {
 		case held.IsToScope() && !concealed.Scopes.Has(id):
 			r.scopes = inserted(r.scopes, id)
 		case held.IsToPrincipals() && !concealed.Granted:
@@ -276,7 +277,8 @@ func (d *dependencies) byData(past state.View, h *objects.Header) {
 	concealed := d.concealedIn(past, h.ID)
 	_, isAudience := audiences[d.subject]
 	for held := range grants.Of(past, h) {
-		switch id := held.Receivers[0].ID; {
+		id := held.Receivers[0].ID
+		switch {
 		case held.IsToPrincipals():
 			d.offers(h.ID, &held)
 		case held.IsToScope() && concealed.Scopes.Has(id):
