@@ -268,7 +268,7 @@ func objectChecks() objects.Wiring {
 			// It changes the access to the object, so all other checks see the rights with which the caller came.
 			{
 				Name: "grants, inherit", Objects: writes | returns | entries | moves, Since: feature.Grants,
-				Applies: grants.Applies, Run: access.CheckGrants,
+				Applies: grants.Applies, Run: checkGrants,
 			},
 		},
 	}
@@ -284,6 +284,13 @@ func checkContracts(tx *op.Tx, c *objects.Mutation) error {
 		return err
 	}
 	return references.Check(tx, c)
+}
+
+// checkGrants stores the access that the data give. A legal hold on a scope outlasts the grant to it.
+func checkGrants(tx *op.Tx, c *objects.Mutation) error {
+	lifecycle.KeepGranted(tx, c.Before)
+
+	return access.CheckGrants(tx, c)
 }
 
 // protectedPaths returns the check for the rules with the condition paths.

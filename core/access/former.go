@@ -6,6 +6,7 @@ import (
 
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/objects/grants"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
@@ -14,8 +15,8 @@ import (
 )
 
 // ReadBefore reports whether the caller could read an object at a revision and its time, and has lost the access only
-// because the object was deleted or is not shared any more. The caller must still have the membership or the tuple that
-// gave the access, and the current rules apply.
+// because the object was deleted, is not shared any more, or has other data. The caller must still have the membership,
+// the tuple or the target that gave the access, and the current rules apply.
 func ReadBefore(v *op.View, object urn.ID, revision uint64, at state.Time) bool {
 	h, ok := objects.Find(v.Now, object)
 	return ok && mayBeWithdrawn(v.Now, h) && readBefore(v, h, revision, at)
@@ -38,20 +39,30 @@ func readBefore(v *op.View, h *objects.Header, revision uint64, at state.Time) b
 	}
 	// With Explain, the decision for a former owner has the other reasons too.
 	r := op.Request{Principal: p.ID, Agent: v.Caller.AgentOf(p.ID), Action: "read", Target: op.Object(object), Need: op.Read, Time: at, Past: true, Environment: v.Environment(), Explain: true}
+	r.OmitsInherited = v.OmitsInherited
+
 	var then op.Decision
-	v.AtRevision(revision, func(past state.View) { then = decide(past, r) })
+	v.AtRevision(revision, func(past state.View) {
+		then = decide(past, r)
+		then.Reasons = withoutEndedGrants(v.Now, past, h, then.Reasons)
+	})
 	if !then.Allowed {
 		return false
 	}
+
+	inherited := stillInherited(v, r, h, then.Reasons)
+
 	var why []op.Reason
 	if h.IsImport() {
 		active := *h
 		active.Lifecycle = objects.Active
 		why = importReasons(v.Now, op.Request{Principal: p.ID, Time: v.Time}, &active)
 	} else {
-		why = slices.DeleteFunc(then.Reasons, func(way op.Reason) bool { return way.Level == op.None || !stillHeld(v, &way, h) })
+		why = slices.DeleteFunc(then.Reasons, func(way op.Reason) bool {
+			return way.Level == op.None || way.ThroughID != "" || !stillHeld(v, &way, h)
+		})
 	}
-	why = applyCut(why, orgCut(v.Now, h.OrgID, p.ID, v.Time), false)
+	why = append(applyCut(why, orgCut(v.Now, h.OrgID, p.ID, v.Time), false), inherited...)
 	for i := range why {
 		if why[i].Givers != (op.Givers{}) && acceptedReason(v, &why[i], object) { // accepted since
 			why[i].Givers = op.Givers{}
@@ -78,6 +89,11 @@ func mayBeWithdrawn(v state.View, h *objects.Header) bool {
 	if parent, ok := objects.Find(v, h.ParentID); ok {
 		return maybe || mayBeWithdrawn(v, parent)
 	}
+
+	if grants.Applies(v, h.Type, "") {
+		return true
+	}
+
 	tenancy.Shares(v, h.ID).Each(func(p *tenancy.Projection) bool {
 		n++
 		maybe = maybe || !p.Live() || n > maxQuickShares
@@ -92,6 +108,8 @@ func stillHeld(v *op.View, way *op.Reason, h *objects.Header) bool {
 	switch way.Via {
 	case op.ViaOwnership:
 		return h.IsFile() && h.OwnerID == subject.ID
+	case op.ViaGrant:
+		return stillReceives(v, way, &subject, h)
 	case op.ViaTuple:
 		return slices.ContainsFunc(tuple.Held(v.Now, subject.ID, subject.Groups, cmp.Or(h.ParentID, h.ID), false), func(t tuple.Holding) bool {
 			reason := t.InactiveReason(v.Now, v.Time)

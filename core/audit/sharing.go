@@ -4,6 +4,8 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/audit/chain"
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/objects/grants"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
@@ -42,15 +44,32 @@ func (t *trail) match(f *Filter) *match {
 			break
 		}
 	}
+
+	for _, scope := range grantedScopes(t.v.Now, f.TargetID) {
+		if all || cached(t.administered, scope, t.administers) {
+			members = append(members, op.Term{Field: fieldMembers, Text: string(scope)})
+		}
+	}
+
 	m.conditions[0] = slices.Concat(m.conditions[0], shares, members)
 	m.shared = func(scope urn.ID, revision uint64) (live bool) {
 		t.v.AtRevision(revision, func(past state.View) {
 			p, ok := tenancy.Projected(past, scope, f.TargetID)
-			live = ok && p.Live()
+			live = (ok && p.Live()) || grants.Gives(past, f.TargetID, scope)
 		})
 		return live
 	}
 	return m
+}
+
+// grantedScopes returns the scopes to which grants can have given an object.
+func grantedScopes(v state.View, object urn.ID) []urn.ID {
+	h := state.OrZero(objects.Find(v, object))
+	if _, ok := grants.PolicyOf(v, h.Type); ok && h.OrgID != "" {
+		return append([]urn.ID{h.OrgID}, grants.NamedScopes(v, h.Type)...)
+	}
+
+	return grants.NamedScopes(v, h.Type)
 }
 
 // sharedObject returns the object of an entry about a share, if it is one.

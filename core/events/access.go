@@ -4,10 +4,12 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/access"
+	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/connector"
 	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/registry/contract"
 	"github.com/weir-store/weir/core/rules"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
@@ -48,7 +50,11 @@ func changesAccess(v *op.View, e *Event, scope urn.ID) bool {
 	case op.EntityScope:
 		return e.Type != "scope.created" && countsInOrg(v, e) && (changesPublicAccess(v, e, scope) || readBeforeOrAfter(v, e))
 	case op.EntityObject:
-		return e.Entry.Action == owned.ActionTransfer && readBeforeOrAfter(v, e)
+		return (e.Entry.Action == owned.ActionTransfer && readBeforeOrAfter(v, e)) || suspendsGrant(v, e)
+	case consent.Entity:
+		return grantReachesCaller(v, e, urn.ID(e.Fact(factReceiver)))
+	case contract.Entity:
+		return changesDeclarations(v, e)
 	case rules.Entity, rules.EntityBinding, tuple.EntityRules, connector.Entity:
 		return Visible(v, e)
 	}

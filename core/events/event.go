@@ -145,6 +145,9 @@ const (
 	factVersion   = "after_version"
 	factLifecycle = "lifecycle"
 	factName      = "name"
+
+	factEarlierVersion = "before_version"
+	factReceiver       = "receiver_id"
 )
 
 // fact returns a member of an entry's metadata, or "". IDs and words contain no escaped characters.

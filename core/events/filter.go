@@ -21,10 +21,11 @@ type Filter struct {
 	Type       string     `json:"type,omitempty" op:"query,max=2048,completes=event_type" doc:"only these types: up to 20, separated by commas; object.* matches all events of objects"`
 	TargetID   urn.ID     `json:"target_id,omitempty" op:"query,max=512" doc:"only events about this record"`
 	TargetType string     `json:"target_type,omitempty" op:"query,compared=object_type,max=128" doc:"only targets of this type"`
-	ScopeID    urn.ID     `json:"scope_id,omitempty" op:"query,id=scp|org" doc:"only events about this scope, its records, and the objects that were shared into it at the time; without the scopes below it"`
+	ScopeID    urn.ID     `json:"scope_id,omitempty" op:"query,id=scp|org" doc:"only events about this scope, its records, and the objects that were shared into it or granted to it at the time; without the scopes below it"`
 	ActorID    urn.ID     `json:"actor_id,omitempty" op:"query,max=128" doc:"only changes by this principal"`
 	Since      state.Time `json:"since,omitzero" op:"query" doc:"only from this time on"`
 	Until      state.Time `json:"until,omitzero" op:"query" doc:"only up to this time"`
+	Through    string     `json:"through,omitempty" op:"query,max=8192,schema=3" doc:"only events about the objects whose reference with inherit named one of these objects at the time, while you can read that one; up to 200 IDs, with commas between them"`
 }
 
 func (f *Filter) patterns() []string {
@@ -41,8 +42,13 @@ func (f *Filter) Validate() *fault.Fault {
 		return invalidParameter("type", "contains an unknown event type; use a type from event.types, in lower case, or a wildcard such as object.*")
 	case f.Until != 0 && f.Until < f.Since:
 		return invalidParameter("until", "must not be before since")
+	case f.Through != "" && f.ScopeID != "":
+		return invalidParameter("through", "selects the objects by itself; omit scope_id")
 	}
-	return nil
+
+	_, invalid := objects.ParseThrough(f.Through)
+
+	return invalid
 }
 
 func invalidParameter(name, detail string) *fault.Fault {
@@ -65,12 +71,22 @@ func (f *Filter) Matches(e *Event) bool {
 
 // Selects reports whether an event matches the filter and the caller may see it.
 func (f *Filter) Selects(v *op.View, e *Event) bool {
-	return f.Matches(e) && (f.ScopeID == "" && f.TargetID != "" || InScope(v, e, f.ScopeID)) && Visible(v, e) && Wanted(v, e, f.ScopeID) && !omitted(v, e)
+	return f.Matches(e) && f.contains(v, e) && Visible(v, e) && Wanted(v, e, f.ScopeID) && !omitted(v, e) &&
+		!f.omitsInherited(v, e)
 }
 
-// InScope reports whether the target of an event is a scope, belongs to it, or was shared into it at the revision of the
-// event. If the view has a caller, only the shares count that the caller may see. An empty scope matches all events
-// but those about objects in environments, which only their home matches.
+// contains reports whether an event is in the scope of the filter, or belongs to one of its targets.
+func (f *Filter) contains(v *op.View, e *Event) bool {
+	if f.Through != "" {
+		return f.readsThrough(v, e)
+	}
+
+	return (f.ScopeID == "" && f.TargetID != "") || InScope(v, e, f.ScopeID)
+}
+
+// InScope reports whether the target of an event is a scope, belongs to it, or was shared into it or granted to it at
+// the revision of the event. If the view has a caller, only the shares and grants count that the caller may see. An
+// empty scope matches all events but those about objects in environments, which only their home matches.
 func InScope(v *op.View, e *Event, scope urn.ID) (shared bool) {
 	switch {
 	case e.ScopeID == scope:
@@ -85,7 +101,10 @@ func InScope(v *op.View, e *Event, scope urn.ID) (shared bool) {
 		return true
 	case e.Number > 0:
 		return importedInto(v, e, scope)
+	case grantedTo(v, e, scope) && seesGrant(v, e, scope):
+		return true
 	}
+
 	p, ok := tenancy.Projected(v.Now, scope, e.Shared())
 	if !ok || v.Caller.ID != "" && !v.Caller.Holds(op.ReadAudit) && !seesProjection(v, p) {
 		return false

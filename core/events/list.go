@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects/grants"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -28,6 +29,7 @@ type ListInput struct {
 // List returns the events that the caller may see.
 var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Event]]{
 	Name:    "list",
+	Schema:  3,
 	Summary: "List the events that you may see.",
 	Doc: "You see the events of the records that you have access to now, and with the permission audit.read all events. If an object was " +
 		"deleted or is not shared any more, you see the events from the time when you could read it, as long as you remain a member of the " +
@@ -46,13 +48,21 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Event]]{
 	p := &page{v: v, in: &in, at: at, descending: strings.HasPrefix(in.Order, "-")}
 	filter, terms := in.search(v)
 	done, more := audit.Search(v, filter, terms, p.searchAfter(), p.descending, p.add)
-	if !more {
-		return op.NewPage(p.items, ""), nil
-	}
 	if !p.full {
 		p.at = position{sequence: done}
 	}
-	return op.NewPage(p.items, p.at.cursor()), nil
+
+	var next op.Cursor
+	if more {
+		next = p.at.cursor()
+	}
+
+	out := op.NewPage(p.items, next)
+	if in.Through != "" {
+		out.Warning = grants.ThroughWarning(v.Now, "")
+	}
+
+	return out, nil
 })
 
 // position is the last entry that a list has read. If number is not 0, it has read only the events up to that one.

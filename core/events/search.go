@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/flow"
 	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/objects/grants"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
@@ -21,6 +22,10 @@ const maxObjectTerms = 64
 func (f *Filter) search(v *op.View) (audit.Filter, [][]op.Term) {
 	filter := audit.Filter{TargetID: f.TargetID, TargetType: f.TargetType, ActorID: f.ActorID, Since: f.Since, Until: f.Until}
 	terms := typeTerms(f.patterns())
+	if f.Through != "" {
+		return filter, append(terms, inheritingTerms(v.Now))
+	}
+
 	if f.ScopeID == "" {
 		return filter, terms
 	}
@@ -31,6 +36,7 @@ func (f *Filter) search(v *op.View) (audit.Filter, [][]op.Term) {
 		shared := slicesx.Map(state.Take(tenancy.Shown(v.Now, scope.ID, ""), maxObjectTerms+1), func(p *tenancy.Projection) string { return string(p.ObjectID) })
 		if len(shared) <= maxObjectTerms && scope.Kind != tenancy.KindOrg && scope.SourceID == "" {
 			ofObjects = append(termsOf("target_id", shared), op.Term{Field: "target_type", Text: objects.FileType})
+			ofObjects = append(ofObjects, termsOf("target_type", grants.TypesNaming(v.Now, scope.ID))...)
 		}
 	}
 	return filter, append(terms, append(ofObjects, op.Term{Field: "scope_id", Text: string(f.ScopeID)}))

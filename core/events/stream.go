@@ -27,18 +27,19 @@ type StreamInput struct {
 	Cursor op.Cursor `json:"cursor,omitempty" op:"query,max=512" doc:"continue after the message with this id; without it the stream starts at since, or now"`
 	// These two are for clients that keep a list up to date.
 	AccessChanges bool `json:"access_changes,omitempty" op:"query,schema=2" doc:"also send the event access.changed, whatever the filters are, when your access may have changed by an event that you do not get"`
-	OutsideScope  bool `json:"outside_scope,omitempty" op:"query,schema=2" doc:"with scope_id: also send the events that the stream would have without it"`
+	OutsideScope  bool `json:"outside_scope,omitempty" op:"query,schema=2" doc:"with scope_id or through: also send the events that the stream would have without each of them"`
 }
 
 // Stream sends the events that the caller may see as they happen.
 var Stream = op.NewFeed[StreamInput, Event](Ops, op.Spec[StreamInput, op.Raw]{
 	Name:    "stream",
-	Schema:  2,
+	Schema:  3,
 	Summary: "Follow the events that you may see, as they happen.",
 	Doc: "The response consists of server-sent events. Each has an id, with which the stream resumes on any node without a missing or " +
 		"repeated event. The stream ends when your credential expires or is revoked, or after the last event up to until. " +
 		"With the scope_id of a public scope, each user gets the events of its objects and shares from the opening of " +
-		"the stream on, whatever since is. The target_id of a public object does the same for that object.",
+		"the stream on, whatever since is. The target_id of a public object does the same for that object, and " +
+		"through for its referrers.",
 	Route:    "GET /v1/events/stream",
 	Access:   op.Anyone("read"),
 	Faults:   []fault.Code{fault.ValidationFailed},
@@ -64,6 +65,16 @@ var Stream = op.NewFeed[StreamInput, Event](Ops, op.Spec[StreamInput, op.Raw]{
 	return part, nil
 })
 
+// Validate is Filter.Validate, except that OutsideScope lets a stream have both a scope and targets.
+func (in *StreamInput) Validate() *fault.Fault {
+	f := in.Filter
+	if in.OutsideScope {
+		f.ScopeID = ""
+	}
+
+	return f.Validate()
+}
+
 // fill adds the events of the entries after a position to a part, as far as they fit. It returns the next position.
 func (in *StreamInput) fill(v *op.View, part *op.Part, at streamPosition, entries []*chain.Entry) (streamPosition, error) {
 	size := 0
@@ -72,6 +83,10 @@ func (in *StreamInput) fill(v *op.View, part *op.Part, at streamPosition, entrie
 			break
 		}
 		all := All(v.Now, entry)
+		if len(all) == 0 && in.AccessChanges {
+			all = answerOf(entry)
+		}
+
 		for _, e := range all {
 			shown, ok := in.show(v, at, e)
 			if !ok {
@@ -102,23 +117,39 @@ func (in *StreamInput) show(v *op.View, at streamPosition, e *Event) (Event, boo
 	switch {
 	case at.covers(e):
 		return Event{}, false
-	case in.Selects(v, e), in.selectsOutside(v, e):
+	case e.Type != "" && in.selects(v, e):
 		return Show(v, e), true
 	case e.Sequence < at.opened:
 		return Event{}, false
-	case in.AccessChanges && changesAccess(v, e, in.ScopeID):
+	case in.AccessChanges && (changesAccess(v, e, in.ScopeID) || in.changesTargets(v, e)):
 		return accessNotice(v, e), true
-	case in.ScopeID == "":
+	case in.ScopeID == "" && in.Through == "":
 		return in.showPublicObject(v, e)
 	}
-	return in.showPublicly(v, e)
+
+	if shown, ok := in.showPublicly(v, e); ok || in.Through == "" {
+		return shown, ok
+	}
+
+	return in.showInherited(v, e)
 }
 
-// selectsOutside reports whether OutsideScope adds an event.
-func (in *StreamInput) selectsOutside(v *op.View, e *Event) bool {
-	unscoped := in.Filter
-	unscoped.ScopeID = ""
-	return in.OutsideScope && in.ScopeID != "" && unscoped.Selects(v, e)
+// selects is Filter.Selects with the events that OutsideScope adds.
+func (in *StreamInput) selects(v *op.View, e *Event) bool {
+	if !in.OutsideScope {
+		return in.Selects(v, e)
+	}
+
+	selectsWith := func(scope urn.ID, through string) bool {
+		f := in.Filter
+		f.ScopeID = scope
+		f.Through = through
+
+		return f.Selects(v, e)
+	}
+
+	return (in.ScopeID != "" && selectsWith(in.ScopeID, "")) || (in.Through != "" && selectsWith("", in.Through)) ||
+		selectsWith("", "")
 }
 
 // encodeItem returns an event as JSON, without its data if that is too large for a stream.

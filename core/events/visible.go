@@ -79,6 +79,11 @@ func readsTarget(v *op.View, e *Event) bool {
 	if inHome {
 		return reads(v, target) || access.ReadInHome(v, target.ID, revision, e.Time)
 	}
+
+	if dependsOnData(v, e) {
+		return reads(v, target) || readByData(v, e)
+	}
+
 	return reads(v, target) || target.Entity == op.EntityObject && access.ReadBefore(v, target.ID, revision, e.Time)
 }
 

@@ -110,6 +110,8 @@ type View struct {
 	Count bool
 	// AllReasons makes decisions about the caller contain every reason; see Request.Brief.
 	AllReasons bool
+	// OmitsInherited is Request.OmitsInherited for the decisions about the caller.
+	OmitsInherited bool
 	// IgnoresBlocks is set if another principal than the caller learns the decisions; see Request.Blocks.
 	IgnoresBlocks bool
 	// PublicIn is Request.PublicIn for the decisions about the caller; see PublicReadOf and WithPublicIn.

@@ -198,6 +198,7 @@ func (v *View) request(action string, need Level, target Target) Request {
 		Principal: v.Caller.ID, Agent: v.Caller.AgentOf(v.Caller.ID), Action: action, Target: target, Need: need,
 		Time: v.Time, Environment: v.Environment(), OrgID: v.OrgID(), OrgKey: v.Caller.OrgID != "", Brief: !v.AllReasons, ByLink: v.ByLink,
 		Blocks: !v.IgnoresBlocks, OmitsOffers: v.OmitsOffers(), PublicIn: v.PublicIn, AllData: v.Caller.AllData,
+		OmitsInherited: v.OmitsInherited,
 	}
 }
 

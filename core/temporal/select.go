@@ -274,7 +274,29 @@ func (s *selector) inScope(e *chain.Entry) bool {
 		return e.ScopeID != "" && s.inOrg(op.Scope(e.ScopeID))
 	}
 	p, ok := tenancy.Projected(s.view.Now, scope, cmp.Or(urn.ID(fact(e, objects.FactParent)), e.TargetID))
-	return ok && (p.Live() || p.RevokedAt.String() >= e.Timestamp) || s.inOrg(op.Object(e.TargetID))
+	if ok && (p.Live() || p.RevokedAt.String() >= e.Timestamp) {
+		return true
+	}
+
+	return s.inOrg(op.Object(e.TargetID)) || s.isGranted(e)
+}
+
+// isGranted reports whether a grant gives the object of an entry to the selected scope, or did so just before or
+// after that entry.
+func (s *selector) isGranted(e *chain.Entry) (granted bool) {
+	h := state.OrZero(objects.Find(s.view.Now, cmp.Or(urn.ID(fact(e, objects.FactParent)), e.TargetID)))
+	if !grants.HasNamed(s.view.Now, h.Type, s.in.ScopeID) {
+		return false
+	}
+
+	for _, revision := range [...]uint64{s.view.Now.Revision(), e.Revision, e.Revision - 1} {
+		s.view.AtRevision(revision, func(past state.View) { granted = grants.Gives(past, h.ID, s.in.ScopeID) })
+		if granted {
+			return true
+		}
+	}
+
+	return false
 }
 
 // inOrg reports whether the selected scope is the organization of a target.

@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/notifications"
 	"github.com/weir-store/weir/core/notifications/rule"
 	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/objects/grants"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
@@ -93,10 +94,12 @@ func scopesOf(v state.View, e *events.Event) []urn.ID {
 			scopes = append(scopes, id)
 		}
 	}
+
 	switch {
 	case e.Entry.Entity != op.EntityObject:
 	case e.Number == 0:
 		scopes = slices.AppendSeq(scopes, tenancy.SharedInto(v, e.Shared()))
+		scopes = append(scopes, grants.NamedScopes(v, e.SharedType(v))...)
 	default:
 		if h, ok := objects.Find(v, e.TargetID); ok {
 			if incoming, ok := tenancy.IncomingOf(v, h.OwnerID); ok {

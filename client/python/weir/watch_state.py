@@ -62,6 +62,8 @@ class WatchState:
         target = event["target_type"]
         if not event["type"].startswith("object.") or not self.query.get("type") or target.startswith("weir."):
             return True
+        if event["target_id"][4:] in self.query.get("through", ""):  # the prefix of an ID is optional
+            return True
         # A type is looked for as text, so that the client needs no parser. In backquotes, it can have escapes.
         named = _composed(f"{self.query['type']} {self.query.get('referrers', '')} {subqueries(self.query)}")
         if _composed(target) in named or "`" in named and re.search(r"[`\\]", target):

@@ -1,4 +1,4 @@
-"""The streams that tell watches when to list again. Watches of the same caller and scope share one."""
+"""The streams that tell watches when to list again. Watches of the same caller, scope and targets share one."""
 
 from __future__ import annotations
 
@@ -34,6 +34,7 @@ class Key(NamedTuple):
     branch: Optional[str]
     at: Optional[str]
     scope: Optional[str]
+    through: Optional[str]
 
     def __repr__(self) -> str:
         return f"Key(scope={self.scope})"  # without the token
@@ -68,7 +69,7 @@ class WatchStream:
                     threading.Thread(target=stream._run, name="weir-watch-stream", daemon=True).start()
                 _shared.streams[key] = stream
             stream._listeners.add(listener)
-            if key.scope and not stream._wide and _looks_outside(query):
+            if (key.scope or key.through) and not stream._wide and _looks_outside(query):
                 stream._wide = True
                 stream._interrupt()
             return stream
@@ -110,6 +111,7 @@ class WatchStream:
             if not self._listeners:
                 return None
             query = {"type": "object.*,projection.*", "scope_id": self.key.scope, "access_changes": True, "outside_scope": self._wide or None}
+            query["through"] = self.key.through
             self._stream = Stream(self._client._request("GET", "/v1/events/stream", query), decimals=False)
             return self._stream
 
@@ -138,7 +140,7 @@ def key_of(client: Base, query: Mapping[str, Any]) -> Key:
     """Return the key of the stream that a query needs."""
     # The scope of an environment has its digits. Only a stream for that scope has the events of drafts.
     scope = re.sub("^env_", "scp_", str(query.get("environment_id") or client.branch_id or query.get("scope_id") or ""))
-    return Key(client._pool, client.server, client.token, client.act_as, client.org_id, client.branch_id, client._at, scope or None)
+    return Key(client._pool, client.server, client.token, client.act_as, client.org_id, client.branch_id, client._at, scope or None, query.get("through"))
 
 
 def _looks_outside(query: Mapping[str, Any]) -> bool:

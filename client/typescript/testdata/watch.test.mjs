@@ -184,6 +184,22 @@ test("a watch in a branch follows drafts, new objects and live objects, and one 
     assert.deepEqual(live.pages.map(titles), ["a", "a b"]);
 });
 
+test("a watch with through follows the referrers of a target, until that is withdrawn", async (t) => {
+    const [post, comment] = [`post${randomUUID().slice(0, 8)}`, `comment${randomUUID().slice(0, 8)}`];
+    await root.principal.permit("root", { permission: "data.read" });
+    await root.contract.set(post, { schema: {}, grants: { reader: { to: "data.reader" } } });
+    await root.contract.set(comment, { schema: {}, references: [{ path: "data.post", type: post, inherit: true }] });
+    const user = await newUser();
+    const { id } = await create(post, "p", undefined, { reader: user.id });
+    const queries = [{}, { expand: "data.post" }];
+    const watches = queries.map((query, i) => watch(t, user, { type: comment, through: id.slice(4 * i), ...query }));
+    await Promise.all(watches.map(({ shows }) => shows("")));
+    await create(comment, "a", undefined, { post: id });
+    await Promise.all(watches.map(({ shows }) => shows("a")));
+    await root.object.update(id, { data: {} });
+    await Promise.all(watches.map(({ shows }) => shows("")));
+});
+
 test("polls find the effects of rules, and a page is emptied by the end of public access", async (t) => {
     const scope_id = await publicScope();
     await create("idea", "a", scope_id);

@@ -34,8 +34,9 @@ func (v *verb) poll(c *cobra.Command, runner, feeds op.Runner, e remote.Endpoint
 	defer cancel()
 	changed := make(chan struct{}, 1)
 	if v.op.Kind == op.KindQuery && call.At == "" {
-		go signalEvents(ctx, feeds, changed)
+		go signalEvents(ctx, feeds, streamFor(call), changed)
 	}
+
 	pause := pollInterval
 	for {
 		started := time.Now()
@@ -81,10 +82,21 @@ func wait(ctx context.Context, d time.Duration, signal <-chan struct{}) bool {
 	return ctx.Err() == nil
 }
 
+// streamFor returns the stream with the events that can change the result of a call.
+func streamFor(call *op.Call) events.StreamInput {
+	input, _ := op.ParseInput(call.Input) // the call reports an invalid one
+	through, _ := input.Get("through")
+	if through.Text == "" {
+		return events.StreamInput{}
+	}
+
+	return events.StreamInput{Filter: events.Filter{Through: through.Text}, AccessChanges: true, OutsideScope: true}
+}
+
 // signalEvents signals each event. It gives up if the server or the key does not allow the stream:
 // the watch polls in any case, because some changes have no event.
-func signalEvents(ctx context.Context, runner op.Runner, changed chan<- struct{}) {
-	for _, err := range client.Follow(ctx, runner, events.Stream, events.StreamInput{}) {
+func signalEvents(ctx context.Context, runner op.Runner, in events.StreamInput, changed chan<- struct{}) {
+	for _, err := range client.Follow(ctx, runner, events.Stream, in) {
 		if err != nil {
 			return
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/objects/grants"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
@@ -133,5 +134,6 @@ func (e *Endpoint) Concerns(v state.View, event *events.Event) bool {
 			return true
 		}
 	}
-	return false
+
+	return slices.ContainsFunc(grants.Scopes(v, state.OrZero(objects.Find(v, event.Shared()))), joined)
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/objects/grants"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -41,6 +42,21 @@ func KeepHolds(tx *op.Tx, before, after *objects.Header) {
 		if x.has(before) && !x.has(after) && !slices.Contains(recorded, x.id) {
 			KeepHeld(tx, x.id, after.ID)
 			recorded = append(recorded, x.id)
+		}
+	}
+}
+
+// KeepGranted records the holds that cover an object by a grant to their scope, before a change that can end that.
+func KeepGranted(tx *op.Tx, before *objects.Header) {
+	if before == nil || len(grants.NamedScopes(tx, before.Type)) == 0 {
+		return
+	}
+
+	holders := state.OncePerCommand(tx, holdsInForce{}, LoadHolds).holders
+	state.Charge(tx, len(holders)*state.StepWork)
+	for _, x := range holders {
+		if x.hasGranted && grants.InScope(tx, before, x.id) {
+			KeepHeld(tx, x.id, before.ID)
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/objects/grants"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
@@ -29,6 +30,8 @@ type holder struct {
 	isScope bool
 	// since is the time at which the hold was placed.
 	since state.Time
+	// hasGranted reports that a grant of a contract names the scope.
+	hasGranted bool
 }
 
 // holdersOf returns the owner and the scope that a hold names.
@@ -41,7 +44,9 @@ func holdersOf(v state.View, h *audit.Hold) (found []holder) {
 		_, named = tenancy.Find(v, h.ScopeID)
 	}
 	if named {
-		found = append(found, holder{id: h.ScopeID.WithPrefix(urn.PrefixScope), isScope: true, since: h.PlacedAt})
+		scope := h.ScopeID.WithPrefix(urn.PrefixScope)
+		hasGranted := len(grants.TypesNaming(v, scope)) > 0
+		found = append(found, holder{id: scope, isScope: true, since: h.PlacedAt, hasGranted: hasGranted})
 	}
 	return found
 }
@@ -54,7 +59,8 @@ func (x holder) has(h *objects.Header) bool {
 	return x.id == h.OwnerID
 }
 
-// keeps reports whether an object has left the holder since the hold was placed, or has been shared into it since.
+// keeps reports whether an object has left the holder since the hold was placed, or has been shared into it
+// since, or is granted to it.
 func (x holder) keeps(v state.View, object urn.ID) bool {
 	state.Charge(v, state.RecordWork)
 	if d, ok := departures.Find(v, string(x.id), object); ok && d.LeftAt >= x.since {
@@ -64,7 +70,11 @@ func (x holder) keeps(v state.View, object urn.ID) bool {
 		return false
 	}
 	share, ok := tenancy.Projected(v, x.id, object)
-	return ok && (share.Live() || share.RevokedAt >= x.since)
+	if ok && (share.Live() || share.RevokedAt >= x.since) {
+		return true
+	}
+
+	return x.hasGranted && grants.Gives(v, object, x.id)
 }
 
 // hasDraftOf reports whether the holder had a draft of an object when the hold was placed. Later drafts do not count, or a held principal

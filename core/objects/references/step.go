@@ -5,12 +5,14 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/objects/grants"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/registry/contract"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
+	"slices"
 )
 
 const (
@@ -146,18 +148,23 @@ func (s *step) stays(h *objects.Header) bool {
 	return !h.Accepted(v, v.Time) && h.ReturnsTo(v) != ""
 }
 
-// isFrozen reports whether the organization of an object accepts no changes, or the object is shared into a frozen scope.
+// isFrozen reports whether the organization of an object accepts no changes, or a frozen scope has the object.
 func (s *step) isFrozen(h *objects.Header) bool {
 	if tenancy.CheckAllWritable(s.tx, h.OrgID) != nil {
 		return true
 	}
+
+	frozen := func(id urn.ID) bool {
+		scope, ok := tenancy.Find(s.tx, id)
+		return ok && scope.Status() == tenancy.StatusFrozen
+	}
+	if slices.ContainsFunc(grants.Scopes(s.tx, h), frozen) {
+		return true
+	}
+
 	return state.Any(tenancy.Shares(s.tx, h.ID).Each, func(p *tenancy.Projection) bool {
 		state.Charge(s.tx, state.RecordWork)
-		if !p.Live() {
-			return false
-		}
-		scope, ok := tenancy.Find(s.tx, p.ScopeID)
-		return ok && scope.Status() == tenancy.StatusFrozen
+		return p.Live() && frozen(p.ScopeID)
 	})
 }
 

@@ -195,6 +195,20 @@ def test_public_scope(watch, node, relay, bob, public):
     assert visitor.error().status == 401 and relay.count("/v1/events/stream") == 0
 
 
+def test_through_follows_the_referrers_of_a_target(watch, node, bob):
+    post, comment = "post" + uuid.uuid4().hex, "comment" + uuid.uuid4().hex
+    node.root.principal.permit("root", permission="data.read")
+    node.root.contract.set(post, schema={}, grants={"reader": {"to": "data.reader"}})
+    node.root.contract.set(comment, schema={}, references=[{"path": "data.post", "type": post, "inherit": True}])
+    target = write(node.root, "p", type=post, reader=bob.id)
+    viewers = [watch(bob, type=comment, through=target), watch(bob, type=comment, through=target[4:], expand="data.post")]
+    steps = [(lambda: None, []), (lambda: write(node.root, "a", type=comment, post=target), ["a"])]
+    for change, titles in [*steps, (lambda: node.root.object.update(target, data={}), [])]:
+        change()
+        for viewer in viewers:
+            viewer.sees(*titles)
+
+
 def test_key_without_streams_polls(watch, node, alice):
     viewer = watch(alice.with_token(node.root.key.create(alice.id, name="narrow", scopes=["object.read"])["token"]), OFTEN)
     viewer.sees()
