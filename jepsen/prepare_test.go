@@ -22,12 +22,14 @@ func workloadsWithoutHTTP() []workload.Workload {
 
 func TestOnlyWorkloadsThatTheClusterLacksAreSkipped(t *testing.T) {
 	t.Parallel()
+
+	afterLevel6 := []string{"policies", "contracts", "bank", "queue", "secrets", "release", "usage"}
 	for name, c := range map[string]struct {
 		store *testkit.Solo
 		want  []string
 	}{
 		"newest level": {store: testkit.New(t)},
-		"level 6":      {store: testkit.At(t, 6), want: []string{"contracts", "bank", "queue", "secrets", "release", "usage"}},
+		"level 6":      {store: testkit.At(t, 6), want: afterLevel6},
 	} {
 		loads := workloadsWithoutHTTP()
 		if err := prepare(t.Context(), loads, clusterOf(c.store, c.store.Root)); err != nil {

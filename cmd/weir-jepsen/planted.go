@@ -373,6 +373,18 @@ func (r *recorder) countAgain(e *UsageEvent, at state.Time) {
 		faults: "kill-follower", workloads: "bank",
 	},
 	{
+		name: "kept-grant", says: "a write that only ends a grant leaves it in effect",
+		file:   "core/objects/grants/write.go",
+		edits:  []edit{{"x.next.replace(tx, x.was)", "if len(x.Opened) > 0 { x.next.replace(tx, x.was) }"}},
+		faults: "kill-follower", workloads: "policies",
+	},
+	{
+		name: "late-events", says: "the events of an object with grants also reach callers that have lost their access",
+		file:   "core/events/granted.go",
+		edits:  []edit{{"return access.ReadBefore(", "return revision > 0 || access.ReadBefore("}},
+		faults: "kill-follower", workloads: "policies",
+	},
+	{
 		// The number of runs stays right, so no count can detect this defect.
 		name: "repeated-event", says: "an after-hook sometimes handles the previous event again, and skips its own",
 		file: "worker/plugin/after.go",

@@ -15,6 +15,7 @@ func Basic() []Workload {
 		schedule("owners", orgSchedule, owners()),
 		schedule("pairs", orgSchedule, pairs()),
 		schedule("grants", orgSchedule, &grantLoad{}),
+		schedule("policies", policySchedule, &policyLoad{}),
 		schedule("shares", onceSchedule, &shareLoad{}),
 		schedule("slugs", onceSchedule, &slugLoad{}),
 		schedule("invitations", onceSchedule, &invitationLoad{}),
