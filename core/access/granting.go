@@ -12,6 +12,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rename"
 	"github.com/weir-store/weir/core/rules"
+	"github.com/weir-store/weir/core/rules/quota"
 	"github.com/weir-store/weir/core/rules/redaction"
 	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
@@ -141,20 +142,37 @@ func (w *granting) check() error {
 	return w.checkHiddenPaths()
 }
 
-// checkScope applies the rules of a scope that gets the object, and keeps an agent from publishing.
+// checkScope applies the rules of a scope that gets the object, and for the scope of a model its other guards.
 func (w *granting) checkScope(o *grants.Opened) error {
 	scope := o.IDs[0]
 	if w.tx.Caller.Agent != nil && tenancy.PublicOf(w.tx, scope) != nil {
 		return w.denied(op.Decision{Published: true}, nil, o)
 	}
 
-	return w.tx.View().CheckEffect("projection", op.None, op.Scope(scope))
+	if err := w.tx.View().CheckEffect("projection", op.None, op.Scope(scope)); err != nil || o.ScopeID == "" {
+		return err
+	}
+
+	verdict, err := tenancy.CheckGranted(w.tx, scope, w.change.After)
+	w.change.Verdict.Add(verdict)
+
+	return err
 }
 
 // checkPublic applies the restrictions of public scopes to the object as it is after the change.
 func (w *granting) checkPublic() error {
 	if err := tenancy.CheckAgentChange(w.tx, w.change); err != nil || len(w.opened) == 0 {
 		return w.onTarget(err)
+	}
+
+	for _, o := range w.opened {
+		if o.ScopeID == "" {
+			continue
+		}
+
+		if err := quota.CheckGranted(w.tx, o.ScopeID, w.change.After.Type); err != nil {
+			return err
+		}
 	}
 
 	return tenancy.CheckPublishing(w.tx, w.change.After)

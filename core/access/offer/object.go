@@ -17,6 +17,9 @@ import (
 // command within the limits of a log entry.
 const maxEnded = 100
 
+var acceptsPublished = fault.Reason("offer-published-by-data", "the data of the object would publish it under your "+
+	"name; first change the field of the grant or the reference with inherit, or decline it")
+
 // The ownership of objects is declared here, because accepting it concerns the layers above them.
 var _ = op.Declare(Ops, consent.Source{
 	Prefix:     urn.PrefixObject,
@@ -36,6 +39,10 @@ var _ = op.Declare(Ops, consent.Source{
 			return fault.New(fault.PreconditionFailed, "the object belongs to an organization; accept the membership in it first").With("org_id", string(o.OrgID))
 		}
 		h, _ := objects.Find(tx, o.ID)
+		if !o.Accepted && grants.IsPublished(tx, h) {
+			return fault.New(fault.PreconditionFailed, "%s", acceptsPublished)
+		}
+
 		if err := h.Accept(tx); err != nil {
 			return err
 		}

@@ -12,10 +12,10 @@ import (
 	"github.com/weir-store/weir/storage/key"
 )
 
-// A step ends when it has this number of objects, or of receivers in their earlier and their new rows.
+// A step ends when it has this number of objects, or of IDs in their results and rows.
 const (
 	stepItems     = 500
-	stepReceivers = 1500
+	stepReceivers = 2000
 )
 
 // EntityBuild is the entity of the audit entries of steps. Their target is the contract.
@@ -152,10 +152,16 @@ func (p *planner) visit(id urn.ID) {
 
 	was := load(p.view, h.ID)
 	next := was.next(p.view, p.policy, h, results, func(_ int, id urn.ID) Receiver { return Receiver{ID: id} })
-	p.walk.Charge(next.size())
+
+	size := was.size() + next.size()
+	for _, r := range results {
+		size += len(r.IDs) // also those that get no access
+	}
+
+	p.walk.Charge(size / 2)
 	if !next.equal(was) {
 		p.step.Items = append(p.step.Items, StepItem{ID: h.ID, Version: h.Version, Results: results})
-		p.receivers += was.size() + next.size()
+		p.receivers += size
 	}
 }
 
@@ -176,7 +182,7 @@ func (s *Step) Apply(tx *op.Tx) {
 		}
 
 		was := load(tx, h.ID)
-		next := was.next(tx, p, h, item.Results, func(_ int, id urn.ID) Receiver { return givenByOwner(tx, h, id) })
+		next := was.next(tx, p, h, item.Results, func(_ int, id urn.ID) Receiver { return was.foundByBuild(tx, h, id) })
 		next.replace(tx, was)
 	}
 

@@ -146,7 +146,7 @@ func canReceive(v state.View, id, org urn.ID) bool {
 func (r *row) next(
 	v state.View, p *Policy, h *objects.Header, results []Result, give func(declaration int, id urn.ID) Receiver,
 ) *row {
-	next := &row{ObjectID: h.ID, Type: h.Type, OrgID: h.OrgID}
+	next := &row{ObjectID: h.ID, Type: h.Type, OrgID: h.OrgID, AcceptedUnbuilt: r.AcceptedUnbuilt}
 	for i := range p.Declarations {
 		d := &p.Declarations[i]
 		was := r.entryOf(d.Name)

@@ -81,11 +81,12 @@ func findOffer(v *op.View, id urn.ID) (consent.Offer, bool) {
 
 // answer changes the receiver of an offer, and records that.
 func answer(tx *op.Tx, action string, o consent.Offer, change func(to *Receiver)) {
-	edit(tx, o.TargetID, func(e *entry, to *Receiver) {
+	was := load(tx, o.TargetID)
+	was.edited(func(e *entry, to *Receiver) {
 		if e.Name == o.Role && to.ID == o.ReceiverID {
 			change(to)
 		}
-	})
+	}).replace(tx, was)
 
 	tx.Record(op.Record{Action: action, Entity: consent.Entity, TargetID: o.ID, Metadata: []fault.Member{
 		{Name: "object_id", Value: string(o.TargetID)},
@@ -101,18 +102,25 @@ func SuspendAllOf(tx *op.Tx, h *objects.Header, except urn.ID) {
 		return
 	}
 
-	edit(tx, h.ID, func(_ *entry, to *Receiver) {
+	was := load(tx, h.ID)
+	next := was.edited(func(_ *entry, to *Receiver) {
 		if to.GivenBy != "" && to.GivenBy != except && to.ID != h.OwnerID {
 			to.Suspended = true
 		}
 	})
+
+	next.Type = h.Type
+	if except == "" && (!Applies(tx, h.Type, "") || isBuilding(tx, h.Type)) {
+		next.AcceptedUnbuilt = true
+	}
+
+	next.replace(tx, was)
 }
 
-// edit calls change for each receiver of an object, and stores the result.
-func edit(tx *op.Tx, object urn.ID, change func(e *entry, to *Receiver)) {
-	was := load(tx, object)
-	next := *was
-	next.Entries = slices.Clone(was.Entries)
+// edited returns a copy of the row, after a call of change for each receiver.
+func (r *row) edited(change func(e *entry, to *Receiver)) *row {
+	next := *r
+	next.Entries = slices.Clone(r.Entries)
 	for i := range next.Entries {
 		e := &next.Entries[i]
 		e.Receivers = slices.Clone(e.Receivers)
@@ -121,5 +129,5 @@ func edit(tx *op.Tx, object urn.ID, change func(e *entry, to *Receiver)) {
 		}
 	}
 
-	next.replace(tx, was)
+	return &next
 }

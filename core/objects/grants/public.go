@@ -36,11 +36,11 @@ func HasObjects(v state.View, scope urn.ID) bool {
 }
 
 func hasUnpurged(v state.View, scope urn.ID, typ string) bool {
-	for _, s := range Sources(v, scope, "", typ) {
-		for r := range state.ChargeLeftovers(v, byReceiver.Scan(v, state.Range{Prefix: s.Prefix})) {
-			if h, ok := objects.Find(v, r.ObjectID); ok && h.ErasedAt == 0 {
-				return true
-			}
+	var work state.Leftovers
+	for id := range Objects(v, scope, typ) {
+		work.Charge(v, state.RecordWork)
+		if h, ok := objects.Find(v, id); ok && h.ErasedAt == 0 {
+			return true
 		}
 	}
 

@@ -17,6 +17,9 @@ type row struct {
 	Type     string  `cbor:"2,keyasint"`
 	OrgID    urn.ID  `cbor:"3,keyasint,omitempty"`
 	Entries  []entry `cbor:"4,keyasint"`
+	// AcceptedUnbuilt reports that a new owner has accepted the object while the row could lack some IDs of its data.
+	// A build suspends the IDs that it finds for the first time.
+	AcceptedUnbuilt bool `cbor:"5,keyasint,omitempty"`
 }
 
 // entry is the result of one declaration.
@@ -136,7 +139,7 @@ func (r *row) equal(other *row) bool {
 		return a.Name == b.Name && a.Since == b.Since && a.Holds == b.Holds && slices.Equal(a.Receivers, b.Receivers)
 	})
 
-	return sameEntries && (r.OrgID == other.OrgID || len(r.Entries) == 0)
+	return sameEntries && r.AcceptedUnbuilt == other.AcceptedUnbuilt && (r.OrgID == other.OrgID || len(r.Entries) == 0)
 }
 
 // replace stores the row in place of an earlier one, unless they are equal.
@@ -146,7 +149,7 @@ func (r *row) replace(tx *op.Tx, was *row) {
 	}
 
 	tx.ManyKeys = true
-	if len(r.Entries) == 0 {
+	if len(r.Entries) == 0 && !r.AcceptedUnbuilt {
 		rows.Delete(tx.Tx, rowKey(r.ObjectID))
 		return
 	}

@@ -2,6 +2,7 @@ package grants
 
 import (
 	"bytes"
+	"iter"
 	"slices"
 
 	"github.com/weir-store/weir/core/state"
@@ -106,4 +107,27 @@ func (s *Source) Open(v state.View, after urn.ID, reverse bool) Cursor {
 	}
 
 	return byReceiver.Open(v, r)
+}
+
+// Objects returns the personal objects of a type that grants give to a scope, once for each grant.
+func Objects(v state.View, scope urn.ID, typ string) iter.Seq[urn.ID] {
+	return func(yield func(urn.ID) bool) {
+		each := func(keys Cursor) bool {
+			defer keys.Close()
+
+			for keys.Next() {
+				if !yield(state.TailID(urn.PrefixObject, keys.Key())) {
+					return false
+				}
+			}
+
+			return true
+		}
+
+		for _, s := range Sources(v, scope, "", typ) {
+			if !each(s.Open(v, "", false)) {
+				return
+			}
+		}
+	}
 }

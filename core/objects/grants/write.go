@@ -54,6 +54,10 @@ func Evaluate(tx *op.Tx, c *objects.Mutation) (*Change, error) {
 		return leaveOut(tx, c, p), nil
 	}
 
+	if c.Path == change.Adoption && c.Before.OrgID == h.OrgID { // the second check of a rollback to before an adoption
+		return nil, nil
+	}
+
 	c.ChargeParse(tx)
 	var before *op.Text
 	if c.Before != nil && takesPart(c.Before) {
@@ -192,7 +196,7 @@ func newChange(tx *op.Tx, c *objects.Mutation, p *Policy, outcomes []outcome) *C
 	awaitsBuild := c.Effects()&(change.Create|change.Enter) == 0 && isBuilding(tx, h.Type)
 	x.next = x.was.next(tx, p, h, results, func(i int, id urn.ID) Receiver {
 		if awaitsBuild && !slices.Contains(outcomes[i].Added, id) {
-			return givenByOwner(tx, h, id)
+			return x.was.foundByBuild(tx, h, id)
 		}
 
 		return givenByCaller(tx, c, id)
@@ -241,12 +245,24 @@ func givenByCaller(tx *op.Tx, c *objects.Mutation, id urn.ID) Receiver {
 	return Receiver{ID: id, GivenBy: tx.Caller.ID, GivenAt: tx.Time(), Offered: offeredBy(tx, id, c.After.OrgID) != ""}
 }
 
-// givenByOwner returns the receiver for an ID from before the declaration.
-func givenByOwner(tx *op.Tx, h *objects.Header, id urn.ID) Receiver {
+// foundByBuild returns the receiver for an ID from before the declaration. A suspension under another name lasts, so
+// that a renamed grant does not end it.
+func (r *row) foundByBuild(tx *op.Tx, h *objects.Header, id urn.ID) Receiver {
+	known := false
+	for i := range r.Entries {
+		to, ok := r.Entries[i].receiver(id)
+		if to.Suspended {
+			return to
+		}
+
+		known = known || ok
+	}
+
 	offer := consent.Grant{ReceiverID: id, OrgID: h.OrgID, OfferedBy: h.OwnerID}
 	offered := id != h.OwnerID && !consent.Accepted(tx, offer, tx.Time())
+	suspended := r.AcceptedUnbuilt && !known && id != h.OwnerID
 
-	return Receiver{ID: id, GivenBy: h.OwnerID, GivenAt: tx.Time(), Offered: offered}
+	return Receiver{ID: id, GivenBy: h.OwnerID, GivenAt: tx.Time(), Offered: offered, Suspended: suspended}
 }
 
 // Store puts the change into effect.

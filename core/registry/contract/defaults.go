@@ -81,6 +81,11 @@ func DefaultsOf(v state.View, typ string, org urn.ID) *objects.Defaults {
 		}
 	}
 
+	if c, ok := contracts.Peek(v, keyOf("", typ)); ok && f.hasOrg && c.Openings() != nil {
+		f.openings = c.Openings()
+		about = append(about, "openings", strconv.FormatUint(c.Version, 10))
+	}
+
 	if f.schemas == nil {
 		return nil
 	}
@@ -113,12 +118,14 @@ type filler struct {
 	// cascades are the paths that the defaults of the organization must not set. Otherwise an admin could delete the
 	// private objects of its members, by deleting the target of a default.
 	cascades rename.Field
+	// openings are the ways of access that the defaults of the organization must not start.
+	openings []Opening
 }
 
 // fill is objects.Defaults.Fill.
 func (f *filler) fill(r *op.Rehearsal, data canon.Value) (canon.Value, error) {
 	settled := data // the defaults of the cluster come first, at whichever path of a field they are
-	if f.hasOrg && len(f.schemas) > 1 && (f.renamed != nil || f.cascades != nil) {
+	if f.hasOrg && len(f.schemas) > 1 && (f.renamed != nil || f.cascades != nil || f.openings != nil) {
 		var err error
 		if settled, err = f.fillFrom(r, f.schemas[:1], data, data); err != nil {
 			return data, err
@@ -137,7 +144,7 @@ func (f *filler) fill(r *op.Rehearsal, data canon.Value) (canon.Value, error) {
 		}
 	}
 
-	return filled, nil
+	return filled, f.checkOpened(r, settled, filled).ErrorOrNil()
 }
 
 // fillFrom returns data with the defaults of some schemas. A renamed field keeps the paths that it has in settled.

@@ -69,19 +69,19 @@ func (o *Opening) ReadsOtherPaths(before, after rename.Fields) bool {
 }
 
 var opensData = fault.Reason("contract-opens-data",
-	"a grant or a reference with inherit opens private objects, so adding, changing or restoring one, or renaming its "+
-		"fields, requires the permission data.read, and for the level write also data.write; ask for them")
+	"a grant or a reference with inherit opens private objects, so adding, changing or restoring one, or changing "+
+		"the names or defaults of its fields, requires the permission data.read, and for the level write also "+
+		"data.write; ask for them")
 
 // checkOpenings returns an error unless the caller may put the openings of some content into effect.
 func (c *Contract) checkOpenings(tx *op.Tx, action string, next *Content) error {
 	earlier := c.Openings()
-	gainsEntries := LostEntries(next.Renamed, c.RenamedFields) != nil
 
 	needed := map[op.Permission]bool{}
 	for _, o := range next.Openings() {
 		continues := func(was Opening) bool { return o.Continues(&was, c.RenamedFields, next.RenamedFields) }
-		widens := gainsEntries && o.ReadsOtherPaths(c.RenamedFields, next.RenamedFields)
-		if slices.ContainsFunc(earlier, continues) && !widens {
+		if slices.ContainsFunc(earlier, continues) && !o.ReadsOtherPaths(c.RenamedFields, next.RenamedFields) &&
+			slices.Equal(c.defaultsAt(&o), next.defaultsAt(&o)) {
 			continue
 		}
 

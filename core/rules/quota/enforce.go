@@ -155,6 +155,8 @@ func (a *additions) addRecord(tx *op.Tx, r *op.Record) {
 				state.Charge(tx, state.RecordWork)
 				return !p.Live() || isEnded(tx, p.ScopeID) || a.addShare(p)
 			})
+
+			a.addGranted(tx, r.TargetID)
 		}
 	}
 }

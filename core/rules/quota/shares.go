@@ -27,11 +27,13 @@ func sharesOf(v state.View, scope urn.ID, objectType string) *state.Rows[tenancy
 
 // countActive counts the shares of active objects, up to most.
 func countActive(v state.View, scope urn.ID, objectType string, most int64) (n int64) {
-	rows := sharesOf(v, scope, objectType)
-	defer rows.Close()
 	var deleted state.Leftovers
-	for n < most && rows.Next() {
-		if h, ok := objects.Find(v, state.TailID(urn.PrefixObject, rows.Key())); ok && h.Lifecycle == objects.Active {
+	for id := range objectsIn(v, scope, objectType) {
+		if n >= most {
+			break
+		}
+
+		if h, ok := objects.Find(v, id); ok && h.Lifecycle == objects.Active {
 			state.Charge(v, state.RecordWork)
 			n++
 		} else {
@@ -46,15 +48,16 @@ type shareBudget int
 
 // spend counts the shares of a type, also of deleted objects. It must precede countActive.
 func (b *shareBudget) spend(v state.View, scope urn.ID, objectType string) (n int64, _ *fault.Fault) {
-	rows := sharesOf(v, scope, objectType)
-	defer rows.Close()
-	for ; rows.Next(); n++ {
+	for range objectsIn(v, scope, objectType) {
 		state.Charge(v, state.RecordWork/4)
 		*b++
 		if *b > maxShares {
 			return n, fault.New(fault.LimitExceeded, "a call can count at most %d shares for quotas; end the shares of deleted objects, or change fewer scopes at once", maxShares)
 		}
+
+		n++
 	}
+
 	return n, nil
 }
 
