@@ -7,11 +7,9 @@ import (
 	"strconv"
 
 	"github.com/weir-store/weir/core/datapath"
-	"github.com/weir-store/weir/core/objects/grants"
 	"github.com/weir-store/weir/core/objects/search"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/registry/contract"
-	"github.com/weir-store/weir/core/rules"
 	"github.com/weir-store/weir/core/tenancy"
 )
 
@@ -99,28 +97,4 @@ func ofGrantScope(v *op.View, g contract.DataGrant, pointer string) []finding {
 		Detail: fmt.Sprintf("the scope %s is archived, so the grant gives no access", h.ID),
 		Fix:    "name another scope, or remove the grant",
 	}}
-}
-
-// ofUncountedGrants returns a finding if a quota rule is bound to a scope that gets objects of its type by a grant.
-func (e *ruleExaminer) ofUncountedGrants(r *examinedRule, t rules.Target) []finding {
-	if t.TargetType != rules.TargetScope || !mayReadModel(e.v, contract.Entity, "") {
-		return nil
-	}
-
-	for p := range grants.Policies(e.v, e.typesOf(r)...) {
-		for _, d := range p.Declarations {
-			if string(d.ScopeID) != t.TargetID {
-				continue
-			}
-
-			const format = "the rule counts only shares, and not the objects from the grant %q of the type %q"
-
-			return []finding{{
-				Code: "quota-counts-shares", Pointer: r.targetPointer, Detail: fmt.Sprintf(format, d.Name, p.Type),
-				Fix: "bind it to the type",
-			}}
-		}
-	}
-
-	return nil
 }

@@ -26,7 +26,6 @@ func (e *ruleExaminer) ofTarget(r *examinedRule, t rules.Target) []finding {
 	case r.Type == rules.TypeRedaction:
 		return append(all, e.ofScopesBelow(r, t, p)...)
 	case r.Type == rules.TypeQuota && r.Parsed:
-		all = append(all, e.ofUncountedGrants(r, t)...)
 		return slices.Concat(all, e.ofCountedGroup(r, t), r.ofQuotaTarget(p), e.ofScopesBelow(r, t, p))
 	case r.Type == typeRateLimit:
 		return slices.Concat(all, e.ofCountedGroup(r, t), e.ofRateLimitTarget(r, t, p))

@@ -46,7 +46,8 @@ func TestKeysOfACreate(t *testing.T) {
 }
 
 // Files add no read to the calls for other objects. A get includes one read of the row that counts the redaction rules,
-// and a write two each of the rows of the sealing and of the before-hooks; all are cached.
+// and a write two each of the rows of the sealing, of the before-hooks and of its type's grants, and one that counts
+// the rules with when. All of these are cached.
 func TestReadsOfAnObjectWithoutFiles(t *testing.T) {
 	t.Parallel()
 	engine := &testkit.Reads{Engine: memdb.New()}
@@ -57,7 +58,7 @@ func TestReadsOfAnObjectWithoutFiles(t *testing.T) {
 		op   string
 		in   map[string]any
 		most int64
-	}{{"object.create", in, 33}, {"object.update", map[string]any{"id": id, "data": in}, 29}, {"object.get", map[string]any{"id": id}, 16}} {
+	}{{"object.create", in, 36}, {"object.update", map[string]any{"id": id, "data": in}, 32}, {"object.get", map[string]any{"id": id}, 16}} {
 		engine.N.Store(0)
 		testkit.Call(t, alice, op.Call{Op: c.op}, c.in)
 		if engine.N.Load() > c.most {
