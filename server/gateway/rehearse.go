@@ -227,8 +227,10 @@ func (r *rehearsals) rehearseOnce(ctx context.Context, c *command, run rehearseF
 		return nil, err
 	}
 	defer s.close()
+
 	b := state.NewBatch(s.snapshot, s.head, n.states.catalog.Wiring()).WithPast(n.states.engine.Snapshot).ForRehearsal()
 	defer b.Close()
+
 	round.View = n.view(ctx, s, r.call, &r.caller)
 	turn := s.compute(ctx, r.call, &r.caller)
 	defer turn.end()

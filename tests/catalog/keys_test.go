@@ -54,11 +54,16 @@ func TestReadsOfAnObjectWithoutFiles(t *testing.T) {
 	alice := testkit.Bare(t, engine).User("alice")
 	in := map[string]any{"type": "note", "data": map[string]any{}}
 	id := testkit.Call(t, alice, op.Call{Op: "object.create"}, in)["id"]
+
 	for _, c := range []struct {
 		op   string
 		in   map[string]any
 		most int64
-	}{{"object.create", in, 36}, {"object.update", map[string]any{"id": id, "data": in}, 32}, {"object.get", map[string]any{"id": id}, 16}} {
+	}{
+		{"object.create", in, 36},
+		{"object.update", map[string]any{"id": id, "data": in}, 32},
+		{"object.get", map[string]any{"id": id}, 16},
+	} {
 		engine.N.Store(0)
 		testkit.Call(t, alice, op.Call{Op: c.op}, c.in)
 		if engine.N.Load() > c.most {
