@@ -144,7 +144,7 @@ func (m *masker) isFinal(mask *redaction.Mask, h *objects.Header, ways []op.Reas
 	return len(ways) == known || mask.Equal(m.mask(h, ways)) && !m.partial
 }
 
-// typeOfShared returns the type of an object, or for a file that of its parent.
+// typeOfShared returns the type of an object, or the type of a file's parent.
 func (m *masker) typeOfShared(h *objects.Header) string {
 	if parent, ok := objects.Find(m.view, h.ParentID); ok {
 		return parent.Type

@@ -56,7 +56,7 @@ func (Offer) TableColumns() []string {
 type Source struct {
 	// Prefix begins the IDs of the offers.
 	Prefix string
-	// Kind is that of all offers. It is needed only if another source has the same prefix.
+	// Kind is the kind of each offer. It is needed only if another source has the same prefix.
 	Kind string
 	// Candidates returns IDs in ascending order, after a given one. Every offer to the receiver is among them.
 	Candidates func(v state.View, receiver, after urn.ID) iter.Seq[urn.ID]

@@ -36,7 +36,7 @@ type dependencies struct {
 	concealedIn func(past state.View, object urn.ID) access.Concealed
 	// ofContract has the objects for each contract that has had a grant or a reference with inherit.
 	ofContract map[urn.ID][]urn.ID
-	// types are those of the objects.
+	// types lists the types of the objects.
 	types []string
 }
 

@@ -22,7 +22,7 @@ type receivers struct {
 	// groups are the principals whose members are searched too.
 	principals, groups []urn.ID
 	scopes             []urn.ID
-	// targets are those of the reference with inherit.
+	// targets lists the objects that the reference with inherit names.
 	targets []urn.ID
 	// partial is access.Concealed.Partial for any of the states.
 	partial bool
