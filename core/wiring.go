@@ -225,7 +225,8 @@ func objectChecks() objects.Wiring {
 				Applies: contract.HasDefaults, Run: contract.AddDefaults,
 			},
 			{
-				Name: "rules with when", Objects: creations | changes | entries | reentries | revivals, Files: creations | changes,
+				Name: "rules with when", Objects: creations | changes | entries | reentries | revivals,
+				Files: creations | changes | entries | reentries, Unless: access.IsUnruledFile,
 				Since: feature.DataRules, Applies: access.DeniesByData, Asks: rules.LikelyOnData, Run: access.CheckData,
 			},
 		},

@@ -24,7 +24,7 @@ func inheritedFrom(v state.View, r *op.Request, h *objects.Header) (*objects.Hea
 
 	target, ok := grants.Target(v, h)
 
-	return target, ok && target.Lifecycle == objects.Active
+	return target, ok && (target.Lifecycle == objects.Active || target.ID == r.AsActive)
 }
 
 // readOf returns the request to read the target of the object in another request. Offers count, since the

@@ -51,7 +51,7 @@ func headerReasons(v state.View, r op.Request, h *objects.Header, enough func(wh
 		why = append(why, ownership(h.OfferedBy))
 	}
 	why = applyCut(why, cut, r.Explain)
-	undo := undoesDeletion(v, r, h)
+	undo := undoesDeletion(v, r, h) || (h.ID == r.AsActive && h.Lifecycle == objects.Tombstoned)
 	owns := len(why) > 0 && !mayIgnoreOwnership(v, &r, h)
 	if !owns || r.Explain {
 		why = append(why, applyCut(managerReasons(v, r, h), cut, r.Explain)...)

@@ -37,7 +37,7 @@ func CheckData(tx *op.Tx, c *objects.Mutation) error {
 		}
 	}
 
-	if !c.After.IsFile() {
+	if !c.After.IsFile() || c.Effect == change.Enter {
 		return nil
 	}
 
@@ -46,13 +46,52 @@ func CheckData(tx *op.Tx, c *objects.Mutation) error {
 	return checkData(tx, v, parent.Unchanged(), change.Update, isEffect)
 }
 
-// CheckPurge applies the rules with when that deny the deletion of an object to its purge.
+// IsUnruledFile is the objects.Check.Unless of CheckData. It spares an object that enters the walk over its files,
+// unless a rule concerns them.
+func IsUnruledFile(tx *op.Tx, c *objects.Mutation) bool {
+	if c.Effect != change.Enter || !c.After.IsFile() {
+		return false
+	}
+
+	return len(callerEvaluator(tx.View()).dataRules(op.Request{Action: "create", Effect: true}, c.After, true)) == 0
+}
+
+// CheckPurge applies the rules with when that deny the deletion of an object, or of one of its files, to its purge.
 func CheckPurge(tx *op.Tx, h *objects.Header) error {
 	if !rules.AnyOnData(tx) || h.ErasedAt != 0 || h.IsImport() {
 		return nil
 	}
 
-	return checkData(tx, tx.View(), h.Unchanged(), change.Delete, false)
+	v := tx.View()
+	if err := checkData(tx, v, h.Unchanged(), change.Delete, false); err != nil || h.IsFile() {
+		return err
+	}
+
+	j := callerEvaluator(v)
+	forAll := len(j.dataRules(op.Request{Action: "delete", Effect: true}, anyFileOf(h), true)) > 0
+	if j == nil || (!forAll && !j.denials.BoundToObjects()) {
+		return nil
+	}
+
+	for listed := range objects.FilesAfter(tx, h.ID, "") {
+		state.Charge(tx, state.RecordWork/4)
+		if listed.ErasedAt != 0 || (!forAll && !j.denials.BoundTo(listed.ID)) {
+			continue
+		}
+
+		state.Charge(tx, decisionWork)
+		file, _ := objects.Find(tx, listed.ID)
+		if err := checkData(tx, v, file.Unchanged(), change.Delete, true); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+// anyFileOf returns the header of a file without an ID, which stands for all files of an object.
+func anyFileOf(h *objects.Header) *objects.Header {
+	return &objects.Header{Type: objects.FileType, ParentID: h.ID, HomeID: h.HomeID, OrgID: h.OrgID, OwnerID: h.OwnerID}
 }
 
 // judgedEffects returns the effects of a change as rules name them. An object that enters counts as a new one.
@@ -110,6 +149,10 @@ func checkData(tx *op.Tx, v *op.View, c *objects.Mutation, e change.Effect, isEf
 		w = j.writer(v, h, found)
 	}
 
+	if c.Path == change.Cascade {
+		w.Cause = causeOf(tx.View(), h.ID, h.ID, conditionsOf(found))
+	}
+
 	violations, err := c.Violations(tx, e, conditionsOf(found), w)
 	if err != nil {
 		return err
@@ -117,9 +160,9 @@ func checkData(tx *op.Tx, v *op.View, c *objects.Mutation, e change.Effect, isEf
 
 	for _, x := range violations {
 		rule := found[x.Index]
-		if x.Paths != nil && c.Before == nil {
+		if x.Paths != nil && e == change.Create {
 			p := protections{always: []rules.Protection{{Paths: x.Paths, OfCluster: rule.SeesAll}}}
-			if x.Paths, err = p.withoutDefaults(tx, c, x.Paths); err != nil {
+			if x.Paths, err = p.withoutDefaults(tx, c.WithContent(tx), x.Paths); err != nil {
 				return err
 			}
 		}
@@ -190,17 +233,16 @@ func (j *evaluator) dataRules(r op.Request, h *objects.Header, isNew bool) []rul
 		q.Object = h.ID
 	}
 
-	// The rule of an organization reaches an outside object only for the members that it is shared with.
-	var foreign []urn.ID
+	if parent, ok := objects.Find(j.view, h.ParentID); ok {
+		q.Parent = parent.ID
+		q.ParentType = parent.Type
+	}
+
 	others := func() (scopes []urn.ID) {
 		s := reachability{view: j.view, at: j.at, scopes: map[urn.ID]*tenancy.Header{}}
 		for _, scope := range j.placesOf(h, isNew) {
 			for _, above := range s.chain(scope) {
 				scopes = append(scopes, above.ID)
-				org, _ := tenancy.OrgOf(j.view, above.ID)
-				if org != h.OrgID && h.OwnerID != j.principal.ID && len(j.distinctRoles(above.ID)) > 0 {
-					foreign = append(foreign, org)
-				}
 			}
 		}
 
@@ -208,10 +250,41 @@ func (j *evaluator) dataRules(r op.Request, h *objects.Header, isNew bool) []rul
 	}
 
 	found := j.denials.OnData(&q, rules.Whereabouts{Org: h.OrgID, Others: others, Roles: j.distinctRoles})
+	isForeign := func(x rules.DataRule) bool { return x.OrgID != "" && x.OrgID != h.OrgID }
+	if !slices.ContainsFunc(found, isForeign) {
+		return found
+	}
+
+	orgs := j.writesThrough(h)
 
 	return slices.DeleteFunc(found, func(x rules.DataRule) bool {
-		return x.OrgID != "" && x.OrgID != h.OrgID && !slices.Contains(foreign, x.OrgID)
+		return isForeign(x) && !slices.Contains(orgs, x.OrgID)
 	})
+}
+
+// writesThrough returns the organizations whose rules apply to the principal on an outside object. An organization
+// counts if an accepted membership gives write access, or if the call is in its branch. The owner has none.
+func (j *evaluator) writesThrough(h *objects.Header) (orgs []urn.ID) {
+	if h.OwnerID == j.principal.ID {
+		return nil
+	}
+
+	if home := objects.HomeOf(j.environment); home != "" && len(j.distinctRoles(home)) > 0 {
+		org, _ := tenancy.OrgOf(j.view, home)
+		orgs = append(orgs, org)
+	}
+
+	id := cmp.Or(h.ParentID, h.ID)
+	r := op.Request{Principal: j.principal.ID, Agent: j.agent, Target: op.Object(id), Time: j.at, AsActive: id}
+
+	state.Charge(j.view, decisionWork)
+	for _, way := range j.withoutOffered(j.ownReasons(r), r.Target) {
+		if way.ScopeID != "" && way.Level >= op.Write {
+			orgs = append(orgs, j.orgOf(&way, r.Target))
+		}
+	}
+
+	return orgs
 }
 
 // placesOf returns the home of an object, the branch of the call, and the scopes that a share or a grant gives it to.
@@ -249,14 +322,19 @@ func (j *evaluator) writer(v *op.View, h *objects.Header, found []rules.DataRule
 
 	w.Blind = !objects.MayRead(v, h.ID)
 	w.Mask = v.Mask(h.ID)
-	if !w.Blind || h.Lifecycle == objects.Active || !objects.HasReadScope(v, h.ID) {
+	inDeleted := h.IsFile() && objects.DeletedAt(v.Now, h.ParentID) != 0
+	if !w.Blind || (h.Lifecycle == objects.Active && !inDeleted) || !objects.HasReadScope(v, h.ID) {
 		return w
 	}
 
 	// A principal that has deleted the object keeps its reasons, so it can restore what it has read.
 	r := op.Request{Principal: w.ID, Agent: j.agent, Action: "read", Target: op.Object(h.ID), Need: op.Read, Time: j.at}
 	w.Blind = !j.decide(&r, j.ownReasons(r)).Allowed
-	w.Mask = v.MaskFor("restore", h.ID)
+	if inDeleted { // only a rollback finds such a file
+		w.Mask = v.MaskFor("rollback", h.ID)
+	} else {
+		w.Mask = v.MaskFor("restore", h.ID)
+	}
 
 	return w
 }

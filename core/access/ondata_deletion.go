@@ -2,6 +2,7 @@ package access
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects"
@@ -48,6 +49,33 @@ func DeletionOf(v *op.View, h *objects.Header) *Deletion {
 	}
 
 	return d
+}
+
+// SetCause names the principal that has started the cascade, and the deleted object that has led to this one.
+func (d *Deletion) SetCause(v *op.View, deleter, target urn.ID) {
+	for i := range d.owners {
+		o := &d.owners[i]
+		o.writer.Cause = causeOf(viewOf(v, deleter), d.object.ID, target, o.conditions)
+	}
+}
+
+// causeOf returns what the caller of a view would read of a referrer if one deleted object were active; nil if no
+// condition depends on that. The cluster itself reads nothing, since an organization can make it delete an object.
+func causeOf(v *op.View, referrer, asActive urn.ID, conditions []objects.DataCondition) *objects.Writer {
+	if !slices.ContainsFunc(conditions, func(c objects.DataCondition) bool { return !c.SeesAll }) {
+		return nil
+	}
+
+	r := op.Request{
+		Principal: v.Caller.ID, Agent: v.Caller.AgentOf(v.Caller.ID), Action: "read", Target: op.Object(referrer),
+		Need: op.Read, Time: v.Time, AllData: v.Caller.AllData, AsActive: asActive,
+	}
+
+	if !objects.HasReadScope(v, referrer) || !v.Authorizer.Decide(v.Now, r).Allowed {
+		return &objects.Writer{Blind: true}
+	}
+
+	return &objects.Writer{Mask: v.Authorizer.Mask(v.Now, r)}
 }
 
 // Question returns the digest of all that IsDenied depends on, such as the versions of the object and the rules.

@@ -42,7 +42,7 @@ func rulesOnData(v state.View, r op.Request, h *objects.Header, paths *[]string)
 	}
 
 	if r.Target.File {
-		h = &objects.Header{Type: objects.FileType, ParentID: h.ID, HomeID: h.HomeID, OrgID: h.OrgID, OwnerID: h.OwnerID}
+		h = anyFileOf(h)
 	}
 
 	add := func(of *objects.Header, effect op.Request, paths *[]string) {
@@ -58,6 +58,10 @@ func rulesOnData(v state.View, r op.Request, h *objects.Header, paths *[]string)
 		if parent, isFile := objects.Find(v, h.ParentID); isFile && r.Action != objects.ActionPurge {
 			effect.Action = "update"
 			add(parent, effect, &[]string{})
+		}
+
+		if h.ID != "" && !h.IsFile() && (r.Action == objects.ActionPurge || r.Action == objects.ActionPromote) {
+			add(anyFileOf(h), effect, nil)
 		}
 	}
 

@@ -84,15 +84,21 @@ func commit(tx *op.Tx, c *Mutation) error {
 	if err := c.check(tx, wiring.BeforeSeal); err != nil {
 		return err
 	}
+	if err := c.checkEnteringFiles(tx, wiring.BeforeSeal); err != nil {
+		return err
+	}
+
 	if err := c.seal(tx); err != nil {
 		return err
 	}
 	if err := c.check(tx, wiring.BeforeStore); err != nil {
 		return err
 	}
+
 	previous := c.loadPrevious(tx)
 	c.store(tx, wiring)
 	c.record(tx, previous)
+
 	if err := c.checkStored(tx, wiring.AfterStore); err != nil {
 		return err
 	}

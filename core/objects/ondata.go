@@ -32,6 +32,13 @@ type Writer struct {
 	// Blind reports that it cannot read the stored object, and Mask has the paths that are hidden from it.
 	Blind bool
 	Mask  *redaction.Mask
+	// Cause is the principal whose call has led to a cascade; nil for other changes. It learns the result, so the paths
+	// that are hidden from it count as hidden.
+	Cause *Writer
+}
+
+func (w *Writer) hides(names rename.Path) bool {
+	return w != nil && (w.Blind || w.Mask.Affects(names) || w.Cause.hides(names))
 }
 
 // Violation is a DataCondition that denies a change.
@@ -45,6 +52,20 @@ type Violation struct {
 
 // Unchanged returns a change that leaves the object as it is, for Violations.
 func (h *Header) Unchanged() *Mutation { return &Mutation{Before: h, After: h} }
+
+// WithContent returns the creation or the entry of an object with its Content, which an entry lacks at first.
+func (c *Mutation) WithContent(tx *op.Tx) *Mutation {
+	if c.Written() {
+		return c
+	}
+
+	loaded := *c
+	loaded.content = derivedContent{}
+	_, loaded.Content, loaded.content.storedSize = c.comparedTexts(tx, change.Create)
+	loaded.ChargeParse(tx)
+
+	return &loaded
+}
 
 // KeepsData reports whether a stored object has the same data after a change that the caller has not written.
 func (c *Mutation) KeepsData(v state.View) bool {
@@ -233,6 +254,10 @@ func (t *trial) about(id urn.ID) []string {
 		strconv.Itoa(len(t.conditions)),
 	}
 
+	if cause := t.writer.Cause; cause != nil {
+		about = append(about, "cause", strconv.FormatBool(cause.Blind), cause.Mask.Encode())
+	}
+
 	for _, d := range t.conditions {
 		about = append(about, d.When, strconv.FormatBool(d.SeesAll), strconv.Itoa(len(d.Paths)))
 		about = append(about, d.Paths...)
@@ -250,6 +275,9 @@ func (t *trial) evaluate(v *op.View) (encoded []byte) {
 	next := *t.next
 	if t.writes {
 		next.Version++
+	}
+
+	if t.effect != change.Delete {
 		next.UpdatedAt = v.Time
 	}
 
@@ -312,9 +340,7 @@ func (w RuleWhen) Parse(state.View) *search.Predicate {
 	return p
 }
 
-func (t *trial) isHidden(p search.Path) bool { return p.InData() && t.hides(p[1:]) }
-
-func (t *trial) hides(names rename.Path) bool { return t.writer.Blind || t.writer.Mask.Affects(names) }
+func (t *trial) isHidden(p search.Path) bool { return p.InData() && t.writer.hides(p[1:]) }
 
 // changedPaths returns a bit for each of at most 64 paths that Mutation.ChangedPaths would return.
 func (t *trial) changedPaths(v *op.View, paths []string) (changed uint64) {
@@ -324,7 +350,8 @@ func (t *trial) changedPaths(v *op.View, paths []string) (changed uint64) {
 	}
 
 	mayBeGuess := func(reading datapath.Path) bool {
-		return t.hides(reading.Names()) && (t.patch == nil || redaction.NamedAcross(t.facts.Renamed, reading, *t.patch))
+		return t.writer.hides(reading.Names()) &&
+			(t.patch == nil || redaction.NamedAcross(t.facts.Renamed, reading, *t.patch))
 	}
 
 	for i, path := range paths {

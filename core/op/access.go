@@ -86,6 +86,8 @@ type Request struct {
 	OmitsInherited bool
 	// OmitsGranted leaves out the access that grants to principals give.
 	OmitsGranted bool
+	// AsActive is an object that is decided as if it were not deleted, also as the target of a reference with inherit.
+	AsActive urn.ID
 	// PublicIn is the scope whose public access counts, or AnyScope. No public access counts if it is empty.
 	PublicIn urn.ID
 	// HiddenScopes are the scopes whose members get nothing from a share into them, since the answer goes to a stranger.

@@ -108,6 +108,7 @@ func (d *Denials) onDataIn(list []*row, r *Request, scope urn.ID, roles func(sco
 	}
 
 	f := r.facts()
+	f[attrAction] = one(r.Action) // the update of a file's object is checked apart, with the data of that
 	f[attrScopeID] = one(string(scope))
 	f[attrWhen] = anyData
 	if r.Action == "create" || r.Action == "update" {
@@ -130,7 +131,8 @@ var anyData = []string{""}
 func (b *ruleCache) namesFiles(r *row) bool {
 	ofFiles := b.rules(target{TargetObjectType, objects.FileType})
 
-	return r.has(attrObjectType) || slices.ContainsFunc(ofFiles, func(x *row) bool { return x.ID == r.ID })
+	return slices.Contains(r.Body.When.values(attrObjectType), objects.FileType) ||
+		slices.ContainsFunc(ofFiles, func(x *row) bool { return x.ID == r.ID })
 }
 
 func (r *row) dataRule() DataRule {

@@ -12,7 +12,7 @@ import (
 // that must match external data exactly. All others have the option compared, or a format
 // without white space and accents.
 const notCompared = " display_name name title body description reason comment ticket device identifier accepting_identifier email" +
-	" subject text html field_order label model_key" +
+	" message subject text html field_order label model_key" +
 	" issuer client_id redirect_uris redirect_uri role_claim digest value target at words" +
 	" response_type grant_type code_challenge code_challenge_method resource scope "
 

@@ -1,6 +1,8 @@
 package references
 
 import (
+	"slices"
+
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/feature"
@@ -12,7 +14,6 @@ import (
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
-	"slices"
 )
 
 const (
@@ -45,7 +46,7 @@ var Step = op.NewCommand(objects.Ops, op.Spec[StepInput, op.Nothing]{
 	Undo:    op.Reversible("object.restore"),
 }, func(tx *op.Tx, in StepInput) (op.Nothing, error) {
 	s := &step{tx: tx, isHeld: state.Wired[Wiring](tx).Holds(tx), verdicts: map[urn.ID]Verdict{}}
-	for _, verdict := range in.Verdicts {
+	for _, verdict := range slices.Backward(in.Verdicts) { // of two for one referrer, the step needs the first
 		s.verdicts[verdict.ObjectID] = verdict
 	}
 

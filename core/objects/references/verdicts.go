@@ -46,7 +46,7 @@ func PlanStep(v *op.View, tenant urn.ID) StepInput {
 
 			rows++
 			h, _ := objects.Find(v, r.ID)
-			if d := access.DeletionOf(v, h); d != nil {
+			if d := p.deletionOf(v, h); d != nil {
 				in.Verdicts = append(in.Verdicts, Verdict{h.ID, questionOf(v, d), d.IsDenied(v)})
 				size += state.OrZero(objects.FindVersion(v, h.ID, h.Version)).Size
 			}
@@ -54,6 +54,16 @@ func PlanStep(v *op.View, tenant urn.ID) StepInput {
 	}
 
 	return in
+}
+
+// deletionOf returns the rules with when for the deletion of a referrer; nil if there are none.
+func (p *pending) deletionOf(v *op.View, h *objects.Header) *access.Deletion {
+	d := access.DeletionOf(v, h)
+	if d != nil {
+		d.SetCause(v, objects.Deleter(v.Now, p.RootID), p.TargetID)
+	}
+
+	return d
 }
 
 func questionOf(v *op.View, d *access.Deletion) string {
@@ -66,7 +76,7 @@ func questionOf(v *op.View, d *access.Deletion) string {
 // current state; the next one then begins at this referrer.
 func (s *step) deniedByData(p *pending, h *objects.Header) bool {
 	v := s.tx.View()
-	d := access.DeletionOf(v, h)
+	d := p.deletionOf(v, h)
 	if d == nil {
 		return false
 	}

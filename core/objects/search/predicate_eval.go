@@ -11,8 +11,9 @@ import (
 // Outcome is the result of a Predicate.
 type Outcome uint8
 
-// The outcomes. A predicate is undecidable if its result depends on an order comparison of different kinds, or on
-// which of the different values of a renamed field counts. A rule then denies, and a grant gives nothing.
+// The outcomes. A predicate is undecidable if its result depends on an order comparison of different kinds, on
+// which of the different values of a renamed field counts, or on a negated comparison with a literal that only some
+// items of a list meet. A rule then denies, and a grant gives nothing.
 const (
 	DoesNotHold = Outcome(no)
 	Undecidable = Outcome(unknown)
@@ -38,7 +39,7 @@ type Facts struct {
 func (p *Predicate) Evaluate(facts *Facts) Outcome {
 	e := evaluation{facts: facts, paths: p.query.paths, readings: make([][]Value, len(p.query.paths))}
 
-	return Outcome(e.eval(&p.query.filter))
+	return Outcome(e.eval(&p.query.filter, false))
 }
 
 // evaluation is one run of a predicate.
@@ -50,20 +51,26 @@ type evaluation struct {
 	row      cells
 }
 
-// eval is condition.eval. An undecidable part counts only if the other parts leave the result open.
-func (e *evaluation) eval(c *condition) (result verdict) {
+// eval is condition.eval. An undecidable part counts only if the other parts leave the result open. negated
+// reports an odd number of negations around the condition.
+func (e *evaluation) eval(c *condition, negated bool) (result verdict) {
+	negated = negated != c.negated
+
 	switch c.op {
 	case and:
 		result = yes
 		for i := 0; i < len(c.operands) && result != no; i++ {
-			result = min(result, e.eval(&c.operands[i]))
+			result = min(result, e.eval(&c.operands[i], negated))
 		}
 	case or:
 		for i := 0; i < len(c.operands) && result != yes; i++ {
-			result = max(result, e.eval(&c.operands[i]))
+			result = max(result, e.eval(&c.operands[i], negated))
 		}
 	default:
 		result = e.comparison(c)
+		if result == yes && negated && !c.comparesPaths && !e.holdsForAllItems(c) {
+			result = unknown
+		}
 	}
 
 	if c.negated {
@@ -97,6 +104,20 @@ func (e *evaluation) comparison(c *condition) verdict {
 	}
 
 	return agreed
+}
+
+// holdsForAllItems reports whether each item at a path meets a comparison with literals. Otherwise one harmless item
+// would hide the others, which filters then find.
+func (e *evaluation) holdsForAllItems(c *condition) bool {
+	for _, v := range e.read(c.path) {
+		for item := range v.elements() {
+			if e.compare(c, item, nil) != yes {
+				return false
+			}
+		}
+	}
+
+	return true
 }
 
 // compare evaluates a comparison for one value of its path, and one of its other path if it has two.

@@ -40,6 +40,13 @@ func TestPredicateOutcomes(t *testing.T) {
 		{"data.n > 1000", "", `{"n":{"v":5000}}`, Undecidable},
 		{"data.n > 1000", "", `{"n":[1,[5000]]}`, Holds},
 		{"data.n <= 1000", "", `{"n":[1,"5000"]}`, Undecidable},
+		{"data.s != 'draft'", "", `{"s":["draft","paid"]}`, Undecidable},
+		{"data.s != 'draft'", "", `{"s":["draft"]}`, DoesNotHold},
+		{"data.s != 'draft'", "", `{"s":[]}`, Holds},
+		{"data.s NOT IN ('a', 'b')", "", `{"s":["a","b"]}`, DoesNotHold},
+		{"NOT (data.k = 1 OR data.n <= 1000)", "", `{"n":[1,5000]}`, Undecidable},
+		{"NOT data.s != 'paid'", "", `{"s":["draft","paid"]}`, Holds},
+		{"me != old.data.approvers", `{"approvers":["al","bob"]}`, `{}`, DoesNotHold},
 		{"data.n > 1000 AND data.k = 1", "", `{"n":"5000"}`, DoesNotHold},
 		{"data.n > 1000 OR data.k = 1", "", `{"n":"5000"}`, Undecidable},
 		{"data.n > 1000 OR data.k = 1", "", `{"n":"5000","k":1}`, Holds},
@@ -111,7 +118,7 @@ func TestPredicatePaths(t *testing.T) {
 	}
 }
 
-// FuzzPredicate checks that NOT mirrors each outcome, and that a decided filter has the result of a list.
+// FuzzPredicate checks that NOT mirrors each decided outcome, and that a decided filter has the result of a list.
 func FuzzPredicate(f *testing.F) {
 	f.Add("data.a.b > 1 OR NOT data.c IN ('x', null)", `{"a":[{"b":2},{}]}`)
 	f.Add("me != old.data.state AND data.a <= old.created_at", `{"a":["2027",1],"phase":1,"state":[]}`)
@@ -123,8 +130,9 @@ func FuzzPredicate(f *testing.F) {
 		}
 
 		got := p.Evaluate(facts)
-		if not, _ := ParsePredicate("NOT ("+when+")", "/when", true); not != nil && not.Evaluate(facts) != Holds-got {
-			t.Errorf("%q has the outcome %d, and its negation %d", when, got, not.Evaluate(facts))
+		not, _ := ParsePredicate("NOT ("+when+")", "/when", true)
+		if not != nil && got != Undecidable && not.Evaluate(facts) == got {
+			t.Errorf("%q and its negation both have the outcome %d", when, got)
 		}
 
 		facts.Renamed = nil

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/tests/fixture/inspect"
 	"github.com/weir-store/weir/tests/testkit"
 	"github.com/weir-store/weir/tests/testkit/story"
 )
@@ -12,6 +13,7 @@ func TestRulesOnData(t *testing.T) {
 	t.Parallel()
 	story.Run(t, "testdata/ondata.txt", func(t *testing.T, solo *testkit.Solo) *story.Store {
 		s := story.New(t, solo)
+		inspect.Functions{}.AddTo(s)
 		s.Names["personal"] = string(op.Personal)
 
 		return s
