@@ -53,6 +53,15 @@ func BenchmarkPolicyUpdates(b *testing.B) {
 		ratios = append(ratios, contracted.Seconds()/timeUpdates(b, c, expenses[1]).Seconds())
 	}
 
+	paid := objects.UpdateInput{ID: expenses[1][0], Data: op.JSON(`{"status":"paid"}`)}
+	if _, err := objects.Update.Call(b.Context(), c, paid); err != nil {
+		b.Fatal(err)
+	}
+
+	if _, err := objects.Update.Call(b.Context(), c, paid); err == nil {
+		b.Fatal("the measured rules do not refuse the update of a paid expense")
+	}
+
 	slices.Sort(ratios)
 	b.ReportMetric(ratios[len(ratios)/2], "ratio")
 }
