@@ -99,6 +99,8 @@ func (all *tickets) giveTuples(subject urn.ID) {
 }
 
 func newTickets(b *testing.B) *tickets {
+	b.Helper()
+
 	db, err := badgerdb.Open(b.TempDir(), badgerdb.Options{})
 	if err != nil {
 		b.Fatal(err)

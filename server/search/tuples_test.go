@@ -196,7 +196,6 @@ func TestQueriesByTuplesEqualTheirDefinition(t *testing.T) {
 			if len(h.reasons) < 3 {
 				t.Errorf("tuples had only the states %q", slices.Collect(maps.Keys(h.reasons)))
 			}
-
 		})
 	}
 }

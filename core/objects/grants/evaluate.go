@@ -76,7 +76,7 @@ func (e *evaluator) texts(i int, data canon.Value) (found []contract.Occurrence)
 
 	seen := map[string]bool{"": true}
 	for _, value := range path.In(data) {
-		if value.Value.Kind == canon.String && !seen[value.Value.Text] && !(d.Inherits() && value.InList) {
+		if value.Value.Kind == canon.String && !seen[value.Value.Text] && (!d.Inherits() || !value.InList) {
 			seen[value.Value.Text] = true
 			found = append(found, value)
 		}
