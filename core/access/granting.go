@@ -139,7 +139,11 @@ func (w *granting) check() error {
 		}
 	}
 
-	return w.checkHiddenPaths()
+	if err := w.checkHiddenPaths(); err != nil {
+		return err
+	}
+
+	return w.checkReferrers()
 }
 
 // checkScope applies the rules of a scope that gets the object, and for the scope of a model its other guards.

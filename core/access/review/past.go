@@ -55,7 +55,7 @@ func (s *pastSources) findOwners() {
 }
 
 // entries calls visit for the audit entries of successful changes that match a filter, until the end of the period.
-// Without a target in the filter, they are those of the object and its shares.
+// Without a target in the filter, they belong to the object and its shares.
 func (s *pastSources) entries(filter audit.Filter, visit func(e *chain.Entry) bool) (more bool) {
 	filter.Outcome = chain.OK
 	filter.TargetID = cmp.Or(filter.TargetID, s.object)

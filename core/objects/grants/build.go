@@ -104,7 +104,7 @@ type StepItem struct {
 }
 
 // Plan returns the next step of the current build of the type, and its contract. v must have a Sealer.
-func (b *Build) Plan(v *op.View) (step *Step, contractID urn.ID, err error) {
+func (b *Build) Plan(v *op.View, admits Admits) (step *Step, contractID urn.ID, err error) {
 	now, _ := builds.Find(v, b.Type) // neither row is ever removed
 	p, _ := PolicyOf(v, b.Type)
 	step = &Step{Type: now.Type, Version: now.Version, After: now.Position}
@@ -114,7 +114,8 @@ func (b *Build) Plan(v *op.View) (step *Step, contractID urn.ID, err error) {
 		return nil, "", err
 	}
 
-	planned := planner{evaluator: e, step: step, walk: backfill.Walk{View: v, Type: now.Type, Began: now.Revision}}
+	walk := &backfill.Walk{View: v, Type: now.Type, Began: now.Revision}
+	planned := planner{evaluator: e, step: step, walk: walk, admits: admits}
 	step.Next, err = planned.walk.Run(now.Position, func(h *objects.Header) (full bool, err error) {
 		planned.visit(h.ID)
 
@@ -127,7 +128,8 @@ func (b *Build) Plan(v *op.View) (step *Step, contractID urn.ID, err error) {
 // planner fills one step.
 type planner struct {
 	*evaluator
-	walk      backfill.Walk
+	walk      *backfill.Walk
+	admits    Admits
 	step      *Step
 	receivers int
 }
@@ -151,6 +153,12 @@ func (p *planner) visit(id urn.ID) {
 	}
 
 	was := load(p.view, h.ID)
+	for i := range results {
+		if r := &results[i]; was.lacksTarget(&p.policy.Declarations[i], r) && !p.admits(p.walk, h, r.IDs[0]) {
+			r.IDs = nil
+		}
+	}
+
 	next := was.next(p.view, p.policy, h, results, func(_ int, id urn.ID) Receiver { return Receiver{ID: id} })
 
 	size := was.size() + next.size()

@@ -72,7 +72,7 @@ func (r *row) agrees(v state.View, d *Declaration, h *objects.Header, want *Resu
 	isMissing := func(id urn.ID) bool {
 		_, has := got.receiver(id)
 
-		return !has && (!d.IsToPrincipals() || couldReceiveAt(v, id, h))
+		return !has && (d.IsToScope() || (d.IsToPrincipals() && couldReceiveAt(v, id, h))) // a build can skip a target
 	}
 
 	return !slices.ContainsFunc(got.Receivers, isExtra) && !slices.ContainsFunc(ids, isMissing)

@@ -188,12 +188,18 @@ func newChange(tx *op.Tx, c *objects.Mutation, p *Policy, outcomes []outcome) *C
 		x.was = load(tx, h.ID)
 	}
 
+	existed := c.Effects()&(change.Create|change.Enter) == 0
+	awaitsBuild := existed && isBuilding(tx, h.Type)
+
 	results := make([]Result, len(outcomes))
 	for i := range outcomes {
 		results[i] = outcomes[i].Result
+		isUnchecked := existed && outcomes[i].Texts == 0 && x.was.lacksTarget(&p.Declarations[i], &results[i])
+		if isUnchecked && (!awaitsBuild || !ownerCouldSet(tx, h, results[i].IDs[0])) {
+			results[i].IDs = nil
+		}
 	}
 
-	awaitsBuild := c.Effects()&(change.Create|change.Enter) == 0 && isBuilding(tx, h.Type)
 	x.next = x.was.next(tx, p, h, results, func(i int, id urn.ID) Receiver {
 		if awaitsBuild && !slices.Contains(outcomes[i].Added, id) {
 			return x.was.foundByBuild(tx, h, id)

@@ -59,17 +59,6 @@ func (t *Turns) Next(v state.View) (Work, bool) {
 	return unfinished.Next(v, &t.references)
 }
 
-// grantBuild is the Work for the grants and the reference with inherit of a type.
-type grantBuild struct{ *grants.Build }
-
-func (grantBuild) Tenant() urn.ID { return "" }
-
-func (b grantBuild) Plan(v *op.View) (BuildInput, error) {
-	step, contractID, err := b.Build.Plan(v)
-
-	return BuildInput{ContractID: contractID, Version: b.Version, Grants: step}, err
-}
-
 // Tenant returns the organization of the contract; empty for the cluster.
 func (b *Build) Tenant() urn.ID { return b.OrgID }
 
@@ -82,7 +71,8 @@ func (b *Build) Plan(v *op.View) (in BuildInput, err error) {
 		return in, nil // it has ended since it was selected
 	}
 
-	p := &planner{build: now, step: &in, walk: backfill.Walk{View: v, Type: b.Type, OrgID: b.OrgID, Began: b.Revision}}
+	walk := &backfill.Walk{View: v, Type: b.Type, OrgID: b.OrgID, Began: b.Revision}
+	p := &planner{build: now, step: &in, walk: walk}
 	p.declared, in.Version = now.declaration(v)
 	in.Renamed = now.Renamed
 	in.After = now.Position
@@ -100,7 +90,7 @@ func (b *Build) Plan(v *op.View) (in BuildInput, err error) {
 type planner struct {
 	build    *Build
 	declared *contract.Declared
-	walk     backfill.Walk
+	walk     *backfill.Walk
 	step     *BuildInput
 	// targets is the number of targets in the rows that the step writes.
 	targets int
