@@ -114,6 +114,7 @@ func NewWiring() Wiring {
 			OutgoingWarning:    connector.ShareWarning,
 			Withdrawn:          connector.NoteWithdrawal,
 			PublishedByData:    grants.IsPublished,
+			GrantedScopes:      grants.Scopes,
 			HasGranted:         grants.HasObjects,
 		},
 		APIKey:     apikey.Wiring{PluginScopes: integrations.Scopes},

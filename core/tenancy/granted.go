@@ -1,6 +1,9 @@
 package tenancy
 
 import (
+	"slices"
+
+	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -23,4 +26,37 @@ func CheckGranted(tx *op.Tx, scope urn.ID, object *objects.Header) (objects.Verd
 	}
 
 	return proposeShare(tx, scope, object, false)
+}
+
+var onlyGranted = fault.Reason("grant-not-a-share", "the scope has the object by a grant of its contract, and not by "+
+	"a share; change its data so that the grant ends")
+
+// checkNotGranted returns an error if the caller reads an object that a grant gives to a scope.
+func checkNotGranted(tx *op.Tx, scope, object urn.ID) error {
+	h, ok := objects.Find(tx, object)
+	if !ok || h.Lifecycle != objects.Active {
+		return nil
+	}
+
+	isScope := func(id urn.ID) bool { return SameScope(id, scope) }
+	if !slices.ContainsFunc(state.Wired[Wiring](tx).GrantedScopes(tx, h), isScope) {
+		return nil
+	}
+
+	if !tx.View().Decide("read", op.Read, op.Object(object)).Allowed {
+		return nil
+	}
+
+	return fault.New(fault.PreconditionFailed, "%s", onlyGranted)
+}
+
+// grantedWarning tells the owner of an object that a list of its shares lacks the scopes of its grants.
+func grantedWarning(v *op.View, h *objects.Header) string {
+	scopes := state.Wired[Wiring](v).GrantedScopes(v, h)
+	if len(scopes) == 0 || h.OwnerID != v.Caller.ID || h.Lifecycle != objects.Active {
+		return ""
+	}
+
+	return "a grant of its contract also gives the object to " + string(scopes[0]) +
+		", which is not a share; access.who lists all readers"
 }

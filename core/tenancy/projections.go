@@ -79,9 +79,12 @@ var OfObject = op.NewQuery(Ops, op.Spec[OfObjectInput, op.Page[Projection]]{
 	if hiddenByRule(v, in.ObjectID) {
 		return op.Page[Projection]{}, op.NotFound()
 	}
-	if h, ok := objects.Find(v.Now, in.ObjectID); !ok || h.OwnerID != v.Caller.ID && !in.Mine {
+
+	h, ok := objects.Find(v.Now, in.ObjectID)
+	if !ok || (h.OwnerID != v.Caller.ID && !in.Mine) {
 		return op.Page[Projection]{}, fault.New(fault.PermissionDenied, "only the owner of the object can see this")
 	}
+
 	r := state.After(urn.ID(in.Cursor), key.ProjectionObject, in.ObjectID)
 	show := func(p *Projection) (Projection, bool) {
 		if in.Mine && checkMember(v, p.ScopeID, op.Read) != nil {
@@ -91,7 +94,12 @@ var OfObject = op.NewQuery(Ops, op.Spec[OfObjectInput, op.Page[Projection]]{
 		s := p.shown(v, scope)
 		return s, s.Live() || (in.ActiveOnly != nil && !*in.ActiveOnly)
 	}
-	return op.PageBy(byObject.Scan(v, r), in.Paging, show, func(p *Projection) op.Cursor { return op.Cursor(p.ScopeID) }), nil
+
+	cursor := func(p *Projection) op.Cursor { return op.Cursor(p.ScopeID) }
+	page := op.PageBy(byObject.Scan(v, r), in.Paging, show, cursor)
+	page.Warning = grantedWarning(v, h)
+
+	return page, nil
 })
 
 // ShareInput is the input of IsProjected.

@@ -27,6 +27,8 @@ type Wiring struct {
 	// published object. HasGranted reports whether a grant may give any object to a scope.
 	PublishedByData func(v state.View, h *objects.Header) bool
 	HasGranted      func(v state.View, scope urn.ID) bool
+	// GrantedScopes returns the scopes to which grants give an object.
+	GrantedScopes func(v state.View, h *objects.Header) []urn.ID
 }
 
 // notifyEnd schedules Wiring.MembershipEnded.

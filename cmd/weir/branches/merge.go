@@ -142,7 +142,8 @@ func (m *merge) review(r *run, changes []*branch.Change, steps int) error {
 	}
 	created := idsWhere(changes, func(c *branch.Change) bool { return c.Change == branch.Created })
 	if len(created) > 0 && r.input.ScopeID == "" && m.resolve != branch.ResolveReject {
-		c.PrintErrf("warning: %s will be private to you; add --scope-id to share new objects\n", count(len(created), "new object"))
+		c.PrintErrf("warning: %s will be private to you, unless a contract's grants or inherit share or publish the data; "+
+			"add --scope-id to share new objects\n", count(len(created), "new object"))
 	}
 
 	switch {
