@@ -40,7 +40,7 @@ func ofGrants(v *op.View, c *contract.Contract, areKept bool) (found []finding) 
 			found = append(found, checkPath(names, name, "/when")...)
 		}
 
-		found = slices.Concat(found, ofGrantCondition(f, g.When, at+"/when"), ofGrantScope(v, g, at+"/to_scope"))
+		found = slices.Concat(found, ofGrantCondition(v, f, g.When, at+"/when"), ofGrantScope(v, g, at+"/to_scope"))
 	}
 
 	return slices.Compact(found)
@@ -65,7 +65,7 @@ func ofReceivers(f *fields, c *contract.Contract, g contract.DataGrant, pointer 
 }
 
 // ofGrantCondition returns the findings of the values in a condition, which may be empty.
-func ofGrantCondition(f *fields, when, pointer string) (found []finding) {
+func ofGrantCondition(v *op.View, f *fields, when, pointer string) (found []finding) {
 	p, refusal := search.ParsePredicate(when, pointer, false)
 	if when == "" || refusal != nil {
 		return nil
@@ -81,7 +81,7 @@ func ofGrantCondition(f *fields, when, pointer string) (found []finding) {
 		found = append(found, f.ofLiteral(literal, pointer)...)
 	}
 
-	return found
+	return append(found, ofComparedPrincipals(v, p, "", pointer)...)
 }
 
 // ofGrantScope returns a finding if a grant names an archived scope. Each principal reads the contracts of the cluster,

@@ -61,6 +61,8 @@ func (e *ruleExaminer) ofWhen(r *examinedRule) (all []finding) {
 	}
 
 	org := e.orgOf(r)
+	all = append(all, ofComparedPrincipals(e.v, p, org, whenPointer)...)
+
 	if org == "" && !r.spansOrgs() {
 		org = op.Personal
 	}

@@ -19,7 +19,7 @@ func grantFields() []*op.Field {
 	return slices.DeleteFunc(slices.Clone(byName.Elem.Fields), func(f *op.Field) bool { return f.Name == "build" })
 }
 
-// checkGrants reports each to_scope that is neither the organization nor a scope of the model.
+// checkGrants reports each empty when, and each to_scope that is neither the organization nor a scope of the model.
 func (r *reader) checkGrants(grants node) {
 	known := []string{contract.ToOrganization}
 	for _, scope := range r.records.sorted(scopeKind) {
@@ -27,7 +27,13 @@ func (r *reader) checkGrants(grants node) {
 	}
 
 	for _, grant := range r.members(grants) {
-		name := canon.NormalizeText(asText(asObject(grant.value())["to_scope"]))
+		fields := asObject(grant.value())
+		if when, ok := fields["when"]; ok && (when == nil || when == "") {
+			r.report(node{place: grant.below("/when")}, fmt.Sprintf("when of the grant %s is empty", grant.name),
+				"write a condition, or remove when to give access to all objects of the type")
+		}
+
+		name := canon.NormalizeText(asText(fields["to_scope"]))
 		at := node{place: grant.below("/to_scope")}
 
 		switch {

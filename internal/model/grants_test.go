@@ -176,6 +176,8 @@ func TestMistakesInGrants(t *testing.T) {
 		{"to: data.approver", "to: approver", 7, "write data.approver"},
 		{"to: data.approver, ", "", 7, "either to or to_scope"},
 		{"to_scope: organization", "to_scope: organisation", 8, "write organization"},
+		{`"data.status != 'draft'"}`, `""}`, 8, "is empty"},
+		{`"data.status != 'draft'"}`, `null}`, 8, "is empty"},
 		{"to_scope: organization", "to: organization", 8, "write to_scope: organization"},
 		{"to_scope: news", "to_scope: books/news", 16, `no scope "books/news"`},
 		{"to_scope: news", "scope: news", 16, "to_scope"},

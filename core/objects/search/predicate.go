@@ -92,7 +92,13 @@ func (p *parser) operand() Path {
 			p.at++
 		}
 
+		if !p.atPath() {
+			p.fail(start, "after old., a path begins with data, as in old.data.status")
+		}
+
 		return append(Path{oldName}, p.predicatePath()...)
+	case strings.EqualFold(word, "new") && p.peek() == '.':
+		p.fail(start, "remove new., since a path such as data.status has the new value")
 	}
 
 	p.at = start
@@ -115,6 +121,15 @@ func (p *parser) predicatePath() Path {
 	return p.path()
 }
 
+// atPath reports whether the next word can begin a path. A name in backquotes can.
+func (p *parser) atPath() bool {
+	start := p.skipSpace()
+	word := strings.ToLower(p.word())
+	p.at = start
+
+	return slices.Contains(Properties, word) || slices.Contains([]string{"", Data, FirstOwnerID}, word)
+}
+
 // atOperand reports whether the right side of a comparison is a path, and not a value.
 func (p *parser) atOperand() bool {
 	if p.dialect == filterDialect {
@@ -129,7 +144,7 @@ func (p *parser) atOperand() bool {
 		strings.EqualFold(word, oldName) || strings.EqualFold(word, meName)
 }
 
-// Literal is a value with which a predicate compares a path into the data.
+// Literal is a value with which a predicate compares a path.
 type Literal struct {
 	Path  Path
 	Value Value
@@ -138,7 +153,18 @@ type Literal struct {
 }
 
 // Literals returns the values other than null and patterns that the predicate compares with the data.
-func (p *Predicate) Literals() []Literal { return p.appendLiterals(nil, &p.query.filter) }
+func (p *Predicate) Literals() []Literal {
+	return slices.DeleteFunc(p.appendLiterals(nil, &p.query.filter), func(x Literal) bool { return !x.Path.InData() })
+}
+
+// PrincipalLiterals is Literals for me and for the properties that name a principal.
+func (p *Predicate) PrincipalLiterals() []Literal {
+	principals := []string{meName, "owner_id", FirstOwnerID, "created_by"}
+
+	return slices.DeleteFunc(p.appendLiterals(nil, &p.query.filter), func(x Literal) bool {
+		return !slices.Contains(principals, x.Path[0])
+	})
+}
 
 func (p *Predicate) appendLiterals(all []Literal, c *condition) []Literal {
 	for i := range c.operands {
@@ -146,8 +172,8 @@ func (p *Predicate) appendLiterals(all []Literal, c *condition) []Literal {
 	}
 
 	for _, v := range c.values {
-		if path := p.query.paths[c.path].withoutOld(); c.op != like && path.InData() && v != nil {
-			all = append(all, Literal{path, v, c.op&(less|greater) != 0})
+		if c.op != like && v != nil {
+			all = append(all, Literal{p.query.paths[c.path].withoutOld(), v, c.op&(less|greater) != 0})
 		}
 	}
 

@@ -96,6 +96,8 @@ func TestPredicateRefusals(t *testing.T) {
 		{"me IN data.approvers", true, "compare with ="},
 		{"old.old.data.a = 1", true, "a path begins with data"},
 		{"old.me = 1", true, "a path begins with data"},
+		{"old.status = 'paid'", true, "as in old.data.status"},
+		{"new.data.status = 'paid'", true, "remove new."},
 		{"data.a = paid", true, "put a text in straight quotes"},
 		{"", true, "expected a path"},
 	} {

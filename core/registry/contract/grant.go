@@ -32,7 +32,7 @@ type DataGrant struct {
 	To      string `cbor:"1,keyasint,omitempty" json:"to,omitempty" op:"max=256" doc:"a path such as data.assignee, with the IDs of up to 100 principals or teams; specify either this or to_scope"`
 	ToScope string `cbor:"2,keyasint,omitempty" json:"to_scope,omitempty" op:"max=400" doc:"organization for the object's own; or the ID or the model_key of a scope of a model, which gets only personal objects"`
 	Level   string `cbor:"3,keyasint" json:"level,omitempty" op:"enum=read|write" doc:"read (default) or write; a role in the scope can allow less"`
-	When    string `cbor:"4,keyasint,omitempty" json:"when,omitempty" op:"max=8192" doc:"a filter without subqueries, such as data.status = 'published'; all objects if absent"`
+	When    string `cbor:"4,keyasint,omitempty" json:"when,omitempty" op:"min=1,max=8192" doc:"a filter without subqueries, such as data.status = 'published'; all objects if absent"`
 
 	// ScopeID is the scope that ToScope names, unless that is ToOrganization.
 	ScopeID urn.ID `cbor:"5,keyasint,omitempty" json:"-"`
