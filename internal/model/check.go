@@ -217,11 +217,26 @@ func (m *Model) findingsIn(store *stored) (problems Problems) {
 		}
 
 		for _, x := range r.findings {
-			problems = append(problems, m.file.warning(r.identity, x))
+			if !m.isOwnType(r.identity, x) {
+				problems = append(problems, m.file.warning(r.identity, x))
+			}
 		}
 	}
 
 	return problems
+}
+
+// isOwnType reports whether a finding takes the type of a contract for a misspelling of another, although the file has
+// a schema for each, as for cart and card.
+func (m *Model) isOwnType(id identity, x op.GuardFinding) bool {
+	hasSchema := func(r *record) bool { return len(asObject(r.fields["schema"])) > 0 }
+	if id.kind != contractKind || x.Code != codeTypeUnknown || x.Pointer != "/type" || !hasSchema(m.records[id]) {
+		return false
+	}
+
+	return slices.ContainsFunc(m.records.sorted(contractKind), func(other *record) bool {
+		return strings.HasSuffix(x.Fix, strconv.Quote(other.name)) && hasSchema(other)
+	})
 }
 
 func (f *file) warning(id identity, x op.GuardFinding) Problem {

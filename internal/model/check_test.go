@@ -168,3 +168,16 @@ func TestSchemaForEditors(t *testing.T) {
 		}
 	}
 }
+
+func TestSimilarTypesNeedASchemaEach(t *testing.T) {
+	t.Parallel()
+
+	const shop = "app: shop\ntypes:\n  card: {schema: {required: [n]}}\n  cart: {schema: {required: [n]}}\n"
+	if _, err := tryLoad(t, shop); err != nil {
+		t.Errorf("Load refused two similar types with schemas: %v", err)
+	}
+
+	if _, err := tryLoad(t, edited(t, shop, "cart: {schema: {required: [n]}}", "cart: {schema: {}}")); err == nil {
+		t.Error("Load accepted a similar type with an empty schema")
+	}
+}
