@@ -68,6 +68,7 @@ func (p *Plan) Apply(ctx context.Context, run Run) error {
 	for _, phase := range []func() error{
 		a.each(scopeKind, a.writeScope), a.each(contractKind, a.addRenames), a.writeConstraints,
 		a.writeRules(tightens), a.writeContracts(tightens), a.writeRules(shifts), a.writeContracts(shifts),
+		a.endOpenings,
 		a.each(roleKind, a.writeRole), a.each(templateKind, a.writeTemplate), a.each(clusterKind, a.writeSettings),
 		a.writeRules(relaxes), a.prune, a.each(scopeKind, a.publish), a.each(contractKind, a.openLast),
 	} {

@@ -1,6 +1,7 @@
 package model
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/weir-store/weir/core/registry/contract"
@@ -8,7 +9,8 @@ import (
 )
 
 // comesLast reports whether a store accepts a new opening of a type only after the other changes: a grant after its
-// scope has become public, and an inherit after the end of one that it conflicts with.
+// scope has become public, and an inherit after the end of one that it conflicts with. It is also true for a grant that
+// would open referrers whose inherit ends.
 func (p *Plan) comesLast(id identity, o contract.Opening) bool {
 	for _, c := range p.changesOf(contractKind, Create, Update) {
 		if c.identity != id || hasOpening(c.from, o, c.to) {
@@ -16,7 +18,8 @@ func (p *Plan) comesLast(id identity, o contract.Opening) bool {
 		}
 
 		isSecond := func(other contract.Opening) bool { return conflict(id.name, o, id.name, other) }
-		if p.getsMoreReaders(o.ToScope) || slices.ContainsFunc(openingsOf(c.to), isSecond) {
+		waits := p.getsMoreReaders(o.ToScope) || p.endsInheritFrom(id.name)
+		if waits || slices.ContainsFunc(openingsOf(c.to), isSecond) {
 			return true
 		}
 
@@ -28,6 +31,32 @@ func (p *Plan) comesLast(id identity, o contract.Opening) bool {
 	}
 
 	return false
+}
+
+// endsInheritFrom reports whether the apply ends an inherit whose targets have a type.
+func (p *Plan) endsInheritFrom(typ string) bool {
+	return slices.ContainsFunc(p.changesOf(contractKind, Update, Remove), func(c *Change) bool {
+		return slices.ContainsFunc(openingsOf(c.from), func(o contract.Opening) bool {
+			return o.TargetType == typ && c.ends(o)
+		})
+	})
+}
+
+// ends reports whether a change removes an opening of a contract.
+func (c *Change) ends(o contract.Opening) bool { return !hasOpening(c.to, o, c.from) }
+
+// endOpenings removes the openings that are pruned, before any rule that restricts them is relaxed or removed.
+func (a applier) endOpenings() error {
+	return a.forEach(a.changesOf(contractKind, Remove), func(c *Change) error {
+		if !slices.ContainsFunc(openingsOf(c.from), c.ends) {
+			return nil
+		}
+
+		omit := func(o contract.Opening) bool { return c.ends(o) || a.comesLast(c.identity, o) }
+		wanted := cmp.Or(a.model.records[c.identity], &record{})
+
+		return a.setContract(c.stored, contractInput(withoutOpenings(c.from, omit), wanted))
+	})
 }
 
 // withoutLast returns the fields of a changed contract without the openings that come last.

@@ -6,7 +6,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/model"
 )
 
@@ -199,5 +201,39 @@ func TestMistakesInGrants(t *testing.T) {
 				t.Errorf("Load returned %v, want line %d with %q", err, c.line, c.want)
 			}
 		})
+	}
+}
+
+func TestPrunedGrantEndsBeforeItsRule(t *testing.T) {
+	t.Parallel()
+
+	const guarded = `app: x
+scopes:
+  news: {public: users}
+types:
+  post:
+    schema: {properties: {salary: {type: number}}}
+    grants: {all: {to_scope: news}}
+    rules: {hide: {redactions: {data.salary: {}}}}
+`
+	for _, removed := range []string{"    grants", "types"} {
+		next, _, _ := strings.Cut(guarded, removed)
+		w := newWorld(t)
+		w.apply(guarded, plain)
+		post := call(t, w.Principal("bob"), "object.create", `{"type":"post","data":{"salary":4711}}`)
+		get := objects.GetInput{ID: urn.ID(fmt.Sprint(post["id"]))}
+
+		ann := w.Principal("ann")
+		call(t, ann, "object.get", `{"id":%q}`, get.ID)
+		w.admin = watched{w.admin, func(c *op.Call) error {
+			if o, err := objects.Get.Call(t.Context(), ann, get); err == nil && strings.Contains(string(o.Data), "4711") {
+				return fmt.Errorf("a stranger reads the salary after %s", c.Op)
+			}
+
+			return nil
+		}}
+
+		w.apply(next, prune)
+		w.expectChanges(next, prune)
 	}
 }
