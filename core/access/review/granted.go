@@ -1,6 +1,7 @@
 package review
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/weir-store/weir/core/access"
@@ -189,6 +190,14 @@ func (s *sources) inherited(p path) bool {
 	})
 }
 
+// maxStates limits the changes of an object, its targets and their contracts that one request examines.
+const maxStates = 20_000
+
+const tooManyChanges = "the data have changed so often in the period that the list may lack readers by grants or by " +
+	"inherit; ask for a shorter period"
+
+func (s *pastSources) isExhausted() bool { return s.states != nil && *s.states >= maxStates }
+
 // findReceivers sets the receivers in the period. Only a change of the object or of its contract, which includes the
 // steps of builds, adds one.
 func (s *pastSources) findReceivers() {
@@ -197,6 +206,7 @@ func (s *pastSources) findReceivers() {
 		return
 	}
 
+	s.states = cmp.Or(s.states, new(0))
 	add := func(past state.View) { s.byData.add(s.v, past, s.object, s.own) }
 	s.v.AtRevision(s.period.start.revision, add)
 
@@ -204,7 +214,9 @@ func (s *pastSources) findReceivers() {
 		changes.Since = s.period.start.at
 		s.entries(changes, func(e *chain.Entry) bool {
 			s.v.AtRevision(e.Revision, add)
-			return true
+			*s.states++
+
+			return !s.isExhausted()
 		})
 	}
 }
@@ -216,6 +228,7 @@ func (s *pastSources) target(id urn.ID) *pastSources {
 	}
 
 	t := &pastSources{v: s.v, object: objects.Granting(s.v.Now, id), period: s.period, own: s.own, ofTarget: true}
+	t.states = s.states
 	if !s.own {
 		t.hidden = access.HiddenScopes(s.v, id)
 	}

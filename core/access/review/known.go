@@ -96,5 +96,5 @@ func neverReached(v *op.View, q *access.Question, p period) bool {
 	s.findOwners()
 	s.findReceivers()
 
-	return s.first(v.Caller.ID) == way{}
+	return s.first(v.Caller.ID) == way{} && !s.isExhausted()
 }

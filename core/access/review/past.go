@@ -36,6 +36,8 @@ type pastSources struct {
 	byData   receivers
 	ofTarget bool
 	targets  map[urn.ID]*pastSources
+	// states counts the past states that findReceivers has opened, also for the targets.
+	states *int
 }
 
 // findOwners sets the owners in the period, sorted, and the home.
@@ -188,7 +190,12 @@ func (in *WhoInput) pastReaders(v *op.View, p period, start path, rest *unfinish
 	l.hidden = access.HiddenScopes(v, in.ID)
 	l.findOwners()
 	l.findReceivers()
-	defer func() { page.Warning = warningIf(l.byData.partial || access.ConcealedIn(v, v.Now, in.ID).Partial) }()
+	defer func() {
+		page.Warning = warningIf(l.byData.partial || access.ConcealedIn(v, v.Now, in.ID).Partial)
+		if l.isExhausted() {
+			page.Warning = tooManyChanges
+		}
+	}()
 
 	if rest != nil {
 		changes := p.changes(v, rest.sequence)
