@@ -3,6 +3,7 @@ package grants
 import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/backfill"
+	"github.com/weir-store/weir/core/objects/change"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/registry/contract"
 	"github.com/weir-store/weir/core/state"
@@ -37,21 +38,39 @@ func (r *row) lacksTarget(d *Declaration, result *Result) bool {
 	return !has
 }
 
-// ownerCouldSet reports whether the owner of an object could set its reference with inherit to a target now.
-func ownerCouldSet(tx *op.Tx, h *objects.Header, id urn.ID) bool {
-	reference, ok := Reference(tx, h.Type)
-	if !ok {
+// admitsUnchecked reports whether a change may store a target that the row lacks, if the check of references has not
+// verified it: one that a rollback restores, or one from before the declaration that a running build has yet to see.
+func admitsUnchecked(tx *op.Tx, c *objects.Mutation, o *outcome, awaitsBuild bool) bool {
+	h := c.After
+	switch {
+	case o.Texts > 0 && c.Path != change.Rollback:
+		return true
+	case o.Texts == 0 && !awaitsBuild:
 		return false
 	}
 
-	owner := tx.View().WithPublicIn(op.AnyScope)
-	owner.Caller = op.Caller{ID: h.OwnerID}
-	owner.IgnoresBlocks = true
+	return couldSet(tx, h.OwnerID, h, o.IDs[0]) || (o.Texts > 0 && couldSet(tx, tx.Caller.ID, h, o.IDs[0]))
+}
 
-	target, ok := reference.Target(owner, id, h.OrgID)
-	if !ok || !h.Accepted(tx, tx.Time()) {
+// couldSet reports whether a principal could set the reference with inherit of an object to a target now. The target
+// may be deleted, since the same rollback can restore it.
+func couldSet(tx *op.Tx, principal urn.ID, h *objects.Header, id urn.ID) bool {
+	state.Charge(tx, 4*state.RecordWork)
+	reference, declared := Reference(tx, h.Type)
+	target, exists := objects.Find(tx, id)
+	if !declared || !exists {
 		return false
 	}
 
-	return !reference.Owned || (target.OwnerID == h.OwnerID && target.Accepted(tx, tx.Time()))
+	owns := func(x *objects.Header) bool { return x.OwnerID == principal && x.Accepted(tx, tx.Time()) }
+	if (principal == h.OwnerID && !owns(h)) || (reference.Owned && (!owns(h) || !owns(target))) {
+		return false
+	}
+
+	read := op.Request{
+		Principal: principal, Action: "read", Need: op.Read, Target: op.Object(id), Time: tx.Time(),
+		PublicIn: op.AnyScope, AsActive: id, Brief: true,
+	}
+
+	return tx.View().Authorizer.Decide(tx, read).Allowed
 }

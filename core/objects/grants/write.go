@@ -194,8 +194,8 @@ func newChange(tx *op.Tx, c *objects.Mutation, p *Policy, outcomes []outcome) *C
 	results := make([]Result, len(outcomes))
 	for i := range outcomes {
 		results[i] = outcomes[i].Result
-		isUnchecked := existed && outcomes[i].Texts == 0 && x.was.lacksTarget(&p.Declarations[i], &results[i])
-		if isUnchecked && (!awaitsBuild || !ownerCouldSet(tx, h, results[i].IDs[0])) {
+		isNew := existed && x.was.lacksTarget(&p.Declarations[i], &results[i])
+		if isNew && !admitsUnchecked(tx, c, &outcomes[i], awaitsBuild) {
 			results[i].IDs = nil
 		}
 	}

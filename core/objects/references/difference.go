@@ -111,7 +111,7 @@ func (x *comparison) compute(r *op.Rehearsal) ([]byte, error) {
 	for i := range x.declared {
 		d := &x.declared[i]
 		is, was := d.In(data), d.In(before)
-		added := without(is, without(was, d.In(named)))
+		added := without(is, without(counted(d, was, is), d.In(named)))
 		if item := checkValues(d, is, added); item == nil {
 			all[i].Added = ids(added)
 		} else if x.verifies {
@@ -122,6 +122,17 @@ func (x *comparison) compute(r *op.Rehearsal) ([]byte, error) {
 		}
 	}
 	return state.MustMarshal(all), nil
+}
+
+// counted returns the earlier values that a change does not set again. One that leaves a list starts to inherit, so it
+// counts as set.
+func counted(d *contract.Declared, was, is []contract.Occurrence) []contract.Occurrence {
+	inList := func(value contract.Occurrence) bool { return value.InList }
+	if !d.Inherits() || slices.ContainsFunc(is, inList) {
+		return was
+	}
+
+	return slices.DeleteFunc(slices.Clone(was), inList)
 }
 
 // parse returns null for an absent text.
