@@ -114,7 +114,8 @@ func CheckAgentChange(tx *op.Tx, c *objects.Mutation) error {
 	return &op.AccessDenied{Fault: d.Fault(op.None), Action: "update", Target: op.Object(cmp.Or(c.After.ParentID, c.After.ID)), Decision: d}
 }
 
-var offeredInPublic = fault.Reason("object-offered-in-public", "an object in a public scope cannot be offered to another owner; unshare it there first")
+var offeredInPublic = fault.Reason("object-offered-in-public", "an object in a public scope cannot be offered to "+
+	"another owner; unshare it there first, or change the data by which it is public")
 
 // CheckPublicOffer refuses the offer of a public object, which the public would see under the name of a receiver that has not accepted it.
 func CheckPublicOffer(tx *op.Tx, c *objects.Mutation) error {

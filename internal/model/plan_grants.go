@@ -29,8 +29,8 @@ func (c *Change) noteOpenings() {
 			notes = append(notes, name+" changes, which leaves a gap: all its access ends at once, and the new one "+
 				"reaches existing objects in steps")
 		default:
-			notes = append(notes, name+" opens private objects; it reaches existing ones in steps, so they have a gap "+
-				"until its build is ready")
+			notes = append(notes, name+" opens private objects, also fields that only their scopes hide; it reaches "+
+				"existing ones in steps, so they have a gap until its build is ready")
 		}
 	}
 

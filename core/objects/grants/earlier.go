@@ -38,18 +38,16 @@ func (r *row) lacksTarget(d *Declaration, result *Result) bool {
 	return !has
 }
 
-// admitsUnchecked reports whether a change may store a target that the row lacks, if the check of references has not
-// verified it: one that a rollback restores, or one from before the declaration that a running build has yet to see.
-func admitsUnchecked(tx *op.Tx, c *objects.Mutation, o *outcome, awaitsBuild bool) bool {
+// admitsTarget reports whether a change may store a target that the row lacks. The check of references has verified
+// only one that a write adds, and not one that it keeps or that a rollback restores.
+func admitsTarget(tx *op.Tx, c *objects.Mutation, o *outcome) bool {
 	h := c.After
-	switch {
-	case o.Texts > 0 && c.Path != change.Rollback:
+	isAdded := len(o.Added) > 0
+	if isAdded && c.Path != change.Rollback {
 		return true
-	case o.Texts == 0 && !awaitsBuild:
-		return false
 	}
 
-	return couldSet(tx, h.OwnerID, h, o.IDs[0]) || (o.Texts > 0 && couldSet(tx, tx.Caller.ID, h, o.IDs[0]))
+	return couldSet(tx, h.OwnerID, h, o.IDs[0]) || (isAdded && couldSet(tx, tx.Caller.ID, h, o.IDs[0]))
 }
 
 // couldSet reports whether a principal could set the reference with inherit of an object to a target now. The target

@@ -90,7 +90,7 @@ func (e *evaluator) texts(i int, data canon.Value) (found []contract.Occurrence)
 func (e *evaluator) result(i int, h *objects.Header, data canon.Value, texts []contract.Occurrence) Result {
 	r := Result{Holds: e.holds(i, h, data)}
 	if e.policy.Declarations[i].Inherits() {
-		if len(texts) == 1 && texts[0].ID() != "" {
+		if len(texts) > 0 && texts[0].ID() != "" { // the declared path comes before the others of a renamed field
 			r.IDs = []urn.ID{texts[0].ID()}
 		}
 

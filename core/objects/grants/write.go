@@ -195,7 +195,7 @@ func newChange(tx *op.Tx, c *objects.Mutation, p *Policy, outcomes []outcome) *C
 	for i := range outcomes {
 		results[i] = outcomes[i].Result
 		isNew := existed && x.was.lacksTarget(&p.Declarations[i], &results[i])
-		if isNew && !admitsUnchecked(tx, c, &outcomes[i], awaitsBuild) {
+		if isNew && !admitsTarget(tx, c, &outcomes[i]) {
 			results[i].IDs = nil
 		}
 	}

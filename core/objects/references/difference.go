@@ -107,6 +107,7 @@ func (x *comparison) compute(r *op.Rehearsal) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	all := make([]difference, len(x.declared))
 	for i := range x.declared {
 		d := &x.declared[i]
@@ -121,6 +122,7 @@ func (x *comparison) compute(r *op.Rehearsal) ([]byte, error) {
 			all[i].Removed = ids(without(was, is))
 		}
 	}
+
 	return state.MustMarshal(all), nil
 }
 
