@@ -22,6 +22,10 @@ CREATE FUNCTION owns(org text, owner text) RETURNS boolean STABLE RETURN owner =
 -- has reports whether a value is a text, or a list with that text.
 CREATE FUNCTION has(value jsonb, item text) RETURNS boolean IMMUTABLE RETURN coalesce(value @> to_jsonb(item), false);
 
+-- only_of reports whether a value is one of some texts, or a list that has items and only these.
+CREATE FUNCTION only_of(value jsonb, texts jsonb) RETURNS boolean IMMUTABLE
+  RETURN coalesce(value <> '[]' AND value <@ texts, false);
+
 -- above also counts a value that is not a number, since a limit must fail closed.
 CREATE FUNCTION above(value jsonb, bound numeric) RETURNS boolean IMMUTABLE RETURN EXISTS (
   SELECT FROM jsonb_path_query(value, 'lax $[*]') item
@@ -63,7 +67,7 @@ DECLARE
   new_amount boolean := NEW.data->'amount' IS DISTINCT FROM OLD.data->'amount';
   new_approver boolean := NEW.data->'approver' IS DISTINCT FROM OLD.data->'approver';
   may_approve boolean := has(OLD.data->'approver', me()) AND me() <> OLD.owner;
-  stays_open boolean := has(was, 'draft') AND (has(status, 'draft') OR has(status, 'submitted'));
+  stays_open boolean := only_of(was, '["draft"]') AND only_of(status, '["draft", "submitted"]');
 BEGIN
   PERFORM refuse('paid-is-final', has(was, 'paid'));
   IF TG_OP = 'DELETE' THEN
@@ -71,7 +75,7 @@ BEGIN
   END IF;
 
   IF TG_OP = 'INSERT' THEN
-    PERFORM refuse('starts-as-draft', NOT has(status, 'draft'));
+    PERFORM refuse('starts-as-draft', NOT only_of(status, '["draft"]'));
   ELSE
     PERFORM refuse('only-the-approver',
       status IS DISTINCT FROM was AND (has(status, 'approved') OR has(status, 'paid')) AND NOT may_approve);
