@@ -60,7 +60,11 @@ func (h *history) inPublicScope(as, scope urn.ID) (all []objects.Object) {
 	h.script.View(func(v *op.View) {
 		v.Caller, v.PublicIn = op.Caller{ID: as}, scope
 		for _, id := range h.objects {
-			d := v.Authorizer.Decide(v, op.Request{Principal: as, Action: "read", Need: op.Read, Target: op.Object(id), Time: v.Time, Explain: true, PublicIn: scope})
+			d := v.Authorizer.Decide(v, op.Request{
+				Principal: as, Action: "read", Need: op.Read, Target: op.Object(id), Time: v.Time,
+				Explain: true, Blocks: true, PublicIn: scope,
+			})
+
 			if !d.Allowed || !slices.ContainsFunc(d.Reasons, inScope) {
 				continue
 			}
