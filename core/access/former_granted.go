@@ -15,19 +15,10 @@ import (
 // A write ends a grant as a withdrawal ends a share, so the former reader keeps the events from before it. Inherited
 // access leaves nothing behind: it counts only while the caller reads the target.
 
-// holderOf returns the object whose data give access to another one: the parent of a file, or else the same.
-func holderOf(v state.View, h *objects.Header) *objects.Header {
-	if !h.IsFile() {
-		return h
-	}
-
-	return state.OrZero(objects.Find(v, h.ParentID))
-}
-
 // withoutEndedGrants removes the reasons of an earlier state whose grant has been removed or changed since.
 func withoutEndedGrants(now, past state.View, h *objects.Header, why []op.Reason) []op.Reason {
 	return slices.DeleteFunc(why, func(way op.Reason) bool {
-		return way.Grant != "" && way.ThroughID == "" && !grants.Lasts(now, past, holderOf(now, h).Type, way.Grant)
+		return way.Grant != "" && way.ThroughID == "" && !grants.Lasts(now, past, h.Granting(now).Type, way.Grant)
 	})
 }
 
@@ -60,7 +51,7 @@ func stillInherited(v *op.View, r op.Request, h *objects.Header, earlier []op.Re
 
 // currentTarget returns an object that would give access to another one now, if the reference of that one named it.
 func currentTarget(v state.View, h *objects.Header, id urn.ID) (*objects.Header, bool) {
-	d, declared := grants.Inherited(v, holderOf(v, h).Type)
+	d, declared := grants.Inherited(v, h.Granting(v).Type)
 	target, ok := objects.Find(v, id)
 
 	return target, declared && ok && target.Lifecycle == objects.Active && d.Fits(target, h.OrgID)
@@ -85,7 +76,7 @@ func ReadsThrough(v *op.View, object, target urn.ID) bool {
 		Time: v.Time, Environment: v.Environment(), Blocks: !v.IgnoresBlocks, PublicIn: v.PublicIn,
 	}
 	j := newEvaluator(v.Now, p, r.Agent, r.Time, r.Environment)
-	ways := append(waysThrough(v.Now, r, target), j.publicThrough(r, t, []string{holderOf(v.Now, h).Type, h.Type})...)
+	ways := append(waysThrough(v.Now, r, target), j.publicThrough(r, t, []string{h.Granting(v.Now).Type, h.Type})...)
 
 	return j.decide(&r, ways).Allowed
 }

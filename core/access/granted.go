@@ -99,15 +99,6 @@ func grantReason(d *grants.Declaration, group *relation.Group, offeredBy urn.ID)
 	}
 }
 
-// scopes yields the scopes of the grants.
-func (all granted) scopes(yield func(urn.ID) bool) {
-	for _, held := range all {
-		if held.IsToScope() && !yield(held.Receivers[0].ID) {
-			return
-		}
-	}
-}
-
 // withScopes returns the scopes of the grants, and then some others.
 func (all granted) withScopes(others iter.Seq[urn.ID]) iter.Seq[urn.ID] {
 	if len(all) == 0 {
@@ -115,7 +106,7 @@ func (all granted) withScopes(others iter.Seq[urn.ID]) iter.Seq[urn.ID] {
 	}
 
 	return func(yield func(urn.ID) bool) {
-		for scope := range all.scopes {
+		for _, scope := range grants.ScopesOf(slices.Values(all)) {
 			if !yield(scope) {
 				return
 			}

@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/change"
+	"github.com/weir-store/weir/core/objects/grants"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules"
 	"github.com/weir-store/weir/core/slicesx"
@@ -306,11 +307,7 @@ func (j *evaluator) placesOf(h *objects.Header, isNew bool) (scopes []urn.ID) {
 		}
 	}
 
-	if parent, ok := objects.Find(j.view, h.ParentID); ok {
-		h = parent
-	}
-
-	return slices.AppendSeq(scopes, grantedOf(j.view, h).scopes)
+	return append(scopes, grants.Scopes(j.view, h.Granting(j.view))...)
 }
 
 // writer returns what the caller of a view reads of a stored object, as far as some rules depend on that.

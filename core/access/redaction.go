@@ -123,7 +123,7 @@ func (m *masker) ways(r op.Request) []op.Reason {
 // isFinal reports whether the memberships that a brief decision omits cannot change its mask. There can be thousands, but each is below
 // a scope that the object is shared into, and has at least the rules of that scope.
 func (m *masker) isFinal(mask *redaction.Mask, h *objects.Header, ways []op.Reason) bool {
-	if grants.Applies(m.view, m.typeOfShared(h), "") {
+	if grants.Applies(m.view, h.Granting(m.view).Type, "") {
 		return false
 	}
 
@@ -142,15 +142,6 @@ func (m *masker) isFinal(mask *redaction.Mask, h *objects.Header, ways []op.Reas
 		}
 	}
 	return len(ways) == known || mask.Equal(m.mask(h, ways)) && !m.partial
-}
-
-// typeOfShared returns the type of an object, or the type of a file's parent.
-func (m *masker) typeOfShared(h *objects.Header) string {
-	if parent, ok := objects.Find(m.view, h.ParentID); ok {
-		return parent.Type
-	}
-
-	return h.Type
 }
 
 func live(why []op.Reason) []op.Reason {
@@ -252,7 +243,7 @@ func (m *masker) limitedFields(h *objects.Header, r redaction.Rule) []redaction.
 		return rules.WithoutTextsIfProtected(m.view, h, r.Fields)
 	}
 
-	if h.OrgID == "" && !tenancy.IsPublished(m.view, h) && !grants.Applies(m.view, m.typeOfShared(h), "") {
+	if h.OrgID == "" && !tenancy.IsPublished(m.view, h) && !grants.Applies(m.view, h.Granting(m.view).Type, "") {
 		return r.Fields
 	}
 

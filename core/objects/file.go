@@ -58,6 +58,15 @@ func Granting(v state.View, id urn.ID) urn.ID {
 	return id
 }
 
+// Granting is the function Granting for a header. It returns an empty one if the state lacks the parent.
+func (h *Header) Granting(v state.View) *Header {
+	if !h.IsFile() {
+		return h
+	}
+
+	return state.OrZero(Find(v, h.ParentID))
+}
+
 // FactParent is the member with the parent in the metadata of audit entries about a file.
 const FactParent = "parent_id"
 

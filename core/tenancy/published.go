@@ -31,15 +31,8 @@ func IsPublished(v state.View, h *objects.Header) bool {
 		scope, ok := Find(v, p.ScopeID)
 		return ok && scope.Readers != ""
 	})
-	if shared {
-		return true
-	}
 
-	if parent, ok := objects.Find(v, h.ParentID); ok {
-		h = parent
-	}
-
-	return state.Wired[Wiring](v).PublishedByData(v, h)
+	return shared || state.Wired[Wiring](v).PublishedByData(v, h.Granting(v))
 }
 
 // Moderates reports whether a principal other than the owner of an object is a member of a scope in which its share is Moderated.

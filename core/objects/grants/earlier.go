@@ -60,8 +60,8 @@ func couldSet(tx *op.Tx, principal urn.ID, h *objects.Header, id urn.ID) bool {
 		return false
 	}
 
-	owns := func(x *objects.Header) bool { return x.OwnerID == principal && x.Accepted(tx, tx.Time()) }
-	if (principal == h.OwnerID && !owns(h)) || (reference.Owned && (!owns(h) || !owns(target))) {
+	isOnlyOffered := principal == h.OwnerID && !h.Accepted(tx, tx.Time())
+	if isOnlyOffered || !reference.MeetsOwned(tx, tx.Time(), principal, h, target) {
 		return false
 	}
 

@@ -46,14 +46,3 @@ func hasUnpurged(v state.View, scope urn.ID, typ string) bool {
 
 	return false
 }
-
-// InScope reports whether a grant gives an object to a scope or an organization, whatever its lifecycle is.
-func InScope(v state.View, h *objects.Header, scope urn.ID) bool {
-	for held := range Of(v, h) {
-		if held.IsToScope() && tenancy.SameScope(held.Receivers[0].ID, scope) {
-			return true
-		}
-	}
-
-	return false
-}

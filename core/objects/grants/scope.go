@@ -1,6 +1,7 @@
 package grants
 
 import (
+	"iter"
 	"slices"
 
 	"github.com/weir-store/weir/core/objects"
@@ -10,8 +11,11 @@ import (
 )
 
 // Scopes returns the scopes and the organization to which grants give an object, whatever its lifecycle is.
-func Scopes(v state.View, h *objects.Header) (scopes []urn.ID) {
-	for held := range Of(v, h) {
+func Scopes(v state.View, h *objects.Header) []urn.ID { return ScopesOf(Of(v, h)) }
+
+// ScopesOf returns the distinct scopes that some grants give their object to.
+func ScopesOf(all iter.Seq[Held]) (scopes []urn.ID) {
+	for held := range all {
 		if held.IsToScope() && !slices.Contains(scopes, held.Receivers[0].ID) {
 			scopes = append(scopes, held.Receivers[0].ID)
 		}
@@ -20,14 +24,20 @@ func Scopes(v state.View, h *objects.Header) (scopes []urn.ID) {
 	return scopes
 }
 
+// InScope reports whether a scope or an organization is among the Scopes of an object.
+func InScope(v state.View, h *objects.Header, scope urn.ID) bool {
+	return hasScope(Scopes(v, h), scope)
+}
+
+func hasScope(all []urn.ID, scope urn.ID) bool {
+	return slices.ContainsFunc(all, func(id urn.ID) bool { return tenancy.SameScope(id, scope) })
+}
+
 // Gives is InScope for an ID. A file is in the scopes of its parent.
 func Gives(v state.View, object, scope urn.ID) bool {
 	h, ok := objects.Find(v, object)
-	if ok && h.IsFile() {
-		h, ok = objects.Find(v, h.ParentID)
-	}
 
-	return ok && InScope(v, h, scope)
+	return ok && InScope(v, h.Granting(v), scope)
 }
 
 // NamedScopes returns the scopes that the grants of a type name or have named. Callers must not change the result.
@@ -41,7 +51,7 @@ func NamedScopes(v state.View, typ string) []urn.ID {
 
 // HasNamed reports whether a scope is among the NamedScopes of a type.
 func HasNamed(v state.View, typ string, scope urn.ID) bool {
-	return slices.ContainsFunc(NamedScopes(v, typ), func(id urn.ID) bool { return tenancy.SameScope(id, scope) })
+	return hasScope(NamedScopes(v, typ), scope)
 }
 
 // TypesNaming returns the types for which HasNamed is true.

@@ -22,7 +22,7 @@ func (p *planner) couldBeSet(h, target *objects.Header, past *history) bool {
 	v := p.walk.View
 	owner := viewOf(v, h.OwnerID)
 	_, byOwner := p.declared.Target(owner, target.ID, h.OrgID)
-	byOwner = byOwner && h.Accepted(v, v.Time) && p.meetsOwned(v, v.Time, h.OwnerID, h.ID, target.ID)
+	byOwner = byOwner && h.Accepted(v, v.Time) && p.declared.MeetsOwned(v, v.Time, h.OwnerID, h, target)
 
 	cascades := p.declared.OnDelete == contract.Cascade
 	if byOwner && !cascades {
@@ -44,12 +44,18 @@ func (p *planner) couldBeSet(h, target *objects.Header, past *history) bool {
 			return viewOf(v, author).DecideAt(then, x.CreatedAt, action, need, op.Object(id)).Allowed
 		}
 
+		meetsOwned := func(principal urn.ID) bool {
+			at := func(id urn.ID) *objects.Header { return state.OrZero(objects.Find(then, id)) }
+
+			return p.declared.MeetsOwned(then, x.CreatedAt, principal, at(h.ID), at(target.ID))
+		}
+
 		if principal, ok := identity.Find(then, author); ok && principal.Holds(then, x.CreatedAt, op.WriteData) {
-			allowed = byOwner || p.meetsOwned(then, x.CreatedAt, h.OwnerID, h.ID, target.ID) // it acts as any owner
+			allowed = byOwner || meetsOwned(h.OwnerID) // it acts as any owner
 			return
 		}
 
-		allowed = byOwner || (may("read", op.Read, target.ID) && p.meetsOwned(then, x.CreatedAt, author, h.ID, target.ID))
+		allowed = byOwner || (may("read", op.Read, target.ID) && meetsOwned(author))
 		allowed = allowed && (!needsDelete || may("delete", op.Admin, h.ID))
 	})
 
@@ -63,14 +69,6 @@ func viewOf(v *op.View, principal urn.ID) *op.View {
 	as.IgnoresBlocks = true
 
 	return as
-}
-
-// meetsOwned reports whether the reference lacks owned, or a principal owns some objects in a state.
-func (p *planner) meetsOwned(v state.View, at state.Time, principal urn.ID, ids ...urn.ID) bool {
-	return !p.declared.Owned || !slices.ContainsFunc(ids, func(id urn.ID) bool {
-		h, ok := objects.Find(v, id)
-		return !ok || h.OwnerID != principal || !h.Accepted(v, at)
-	})
 }
 
 // history searches the versions of an object for its current values. It reads each version at most once, so the work

@@ -49,10 +49,15 @@ func (x *comparison) admit(tx *op.Tx, d *contract.Declared, diff *difference) er
 		h, _ = objects.Find(tx, h.OriginalID)
 	}
 
+	setter := tx.Caller.ID
+	if tx.Caller.AllData {
+		setter = h.OwnerID
+	}
+
 	for i := 0; x.verifies && i < len(diff.Added); i++ {
 		id := objectID(diff.Added[i])
 		target, ok := d.Target(tx.View(), id, h.OrgID)
-		if !ok || (d.Owned && !ownsBoth(tx, h, target)) {
+		if !ok || !d.MeetsOwned(tx, tx.Time(), setter, h, target) {
 			return x.refuse(tx, d, id)
 		}
 		if home := target.HomeID; home.IsBranch() && home != x.change.After.HomeID && !slices.Contains(tx.Promoted, id) {
@@ -72,18 +77,6 @@ func (x *comparison) admit(tx *op.Tx, d *contract.Declared, diff *difference) er
 		diff.Added = nil
 	}
 	return nil
-}
-
-// ownsBoth reports whether the caller owns an object and its target. With all_data, the owner of the object must.
-func ownsBoth(tx *op.Tx, h, target *objects.Header) bool {
-	owner := tx.Caller.ID
-	if tx.Caller.AllData {
-		owner = h.OwnerID
-	}
-
-	owns := func(x *objects.Header) bool { return x.OwnerID == owner && x.Accepted(tx, tx.Time()) }
-
-	return owns(h) && owns(target)
 }
 
 // store applies the differences to the row of the object. It drops the links of references that are no longer declared.

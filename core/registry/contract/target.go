@@ -132,3 +132,10 @@ func (r *ObjectReference) isBeyondAllData(v *op.View, id, org urn.ID) bool {
 
 // targetSteps is the price of looking up a target, in the steps of a validation.
 const targetSteps = 200
+
+// MeetsOwned reports whether the reference lacks Owned, or a principal has accepted the ownership of both objects.
+func (r *ObjectReference) MeetsOwned(v state.View, at state.Time, principal urn.ID, h, target *objects.Header) bool {
+	owns := func(x *objects.Header) bool { return x.OwnerID == principal && x.Accepted(v, at) }
+
+	return !r.Owned || (owns(h) && owns(target))
+}
