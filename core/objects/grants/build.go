@@ -155,7 +155,7 @@ func (p *planner) visit(id urn.ID) {
 	was := load(p.view, h.ID)
 	for i := range results {
 		if r := &results[i]; was.lacksTarget(&p.policy.Declarations[i], r) && !p.admits(p.walk, h, r.IDs[0]) {
-			r.IDs = nil
+			r.Holds = false
 		}
 	}
 
@@ -173,8 +173,8 @@ func (p *planner) visit(id urn.ID) {
 	}
 }
 
-// Apply stores a step, unless it does not continue the stored progress. It skips an object that has changed since the
-// plan, because that write has evaluated it.
+// Apply stores a step, unless it does not continue the stored progress. An object that has changed since the plan
+// keeps the results of that write, and gets only the admission of its target.
 func (s *Step) Apply(tx *op.Tx) {
 	b, ok := builds.Find(tx, s.Type)
 	if !ok || !b.isRunning() || b.Version != s.Version || b.Position != s.After {
@@ -185,11 +185,16 @@ func (s *Step) Apply(tx *op.Tx) {
 	for _, item := range s.Items {
 		state.Charge(tx, state.RecordWork)
 		h, ok := objects.Find(tx, item.ID)
-		if !ok || h.Version != item.Version || !takesPart(h) || len(item.Results) != len(p.Declarations) {
+		if !ok || !takesPart(h) || len(item.Results) != len(p.Declarations) {
 			continue
 		}
 
 		was := load(tx, h.ID)
+		if h.Version != item.Version {
+			was.withAdmitted(p, item.Results).replace(tx, was)
+			continue
+		}
+
 		next := was.next(tx, p, h, item.Results, func(_ int, id urn.ID) Receiver { return was.foundByBuild(tx, h, id) })
 		next.replace(tx, was)
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/registry/contract"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
+	"slices"
 )
 
 // No check has seen the values from before a reference, so any user can have stored any ID. An object inherits only by
@@ -27,15 +28,28 @@ func Reference(v state.View, typ string) (*contract.Declared, bool) {
 	return nil, false
 }
 
-// lacksTarget reports whether a result names a target that the row has never had.
+// lacksTarget reports whether a result names a target that the row has not admitted.
 func (r *row) lacksTarget(d *Declaration, result *Result) bool {
 	if !d.Inherits() || len(result.IDs) == 0 {
 		return false
 	}
 
-	_, has := r.entryOf(d.Name).receiver(result.IDs[0])
+	e := r.entryOf(d.Name)
+	_, has := e.receiver(result.IDs[0])
 
-	return !has
+	return !has || !e.Holds
+}
+
+// withAdmitted returns a copy of the row that admits its target, if the results for an earlier version have admitted
+// the same one. A write that keeps a value does not search the history for its author.
+func (r *row) withAdmitted(p *Policy, earlier []Result) *row {
+	return r.edited(func(e *entry, to *Receiver) {
+		for i, d := range p.Declarations {
+			if d.Inherits() && e.Name == d.Name && earlier[i].Holds && slices.Contains(earlier[i].IDs, to.ID) {
+				e.Holds = true
+			}
+		}
+	})
 }
 
 // admitsTarget reports whether a change may store a target that the row lacks. The check of references has verified

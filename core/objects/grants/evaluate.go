@@ -18,7 +18,7 @@ const maxReceivers = 100
 
 // Result is the outcome of a declaration for some data. Log entries contain it.
 type Result struct {
-	Holds bool     `cbor:"1,keyasint,omitempty" json:"holds,omitempty" doc:"whether the object matches when"`
+	Holds bool     `cbor:"1,keyasint,omitempty" json:"holds,omitempty" doc:"whether the object matches when, or its target is admitted"`
 	IDs   []urn.ID `cbor:"2,keyasint,omitempty" json:"ids,omitempty" op:"max=100" doc:"the principals or the target"`
 }
 

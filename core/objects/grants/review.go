@@ -63,7 +63,8 @@ func (r *row) agrees(v state.View, d *Declaration, h *objects.Header, want *Resu
 		got = &entry{}
 	}
 
-	if len(got.Receivers) > 0 && (got.Holds != want.Holds || r.OrgID != h.OrgID || r.Type != h.Type) {
+	sameCondition := got.Holds == want.Holds || d.Inherits() // the admission of a target depends on past rights
+	if len(got.Receivers) > 0 && (!sameCondition || r.OrgID != h.OrgID || r.Type != h.Type) {
 		return false
 	}
 
@@ -72,7 +73,7 @@ func (r *row) agrees(v state.View, d *Declaration, h *objects.Header, want *Resu
 	isMissing := func(id urn.ID) bool {
 		_, has := got.receiver(id)
 
-		return !has && (d.IsToScope() || (d.IsToPrincipals() && couldReceiveAt(v, id, h))) // a build can skip a target
+		return !has && (!d.IsToPrincipals() || couldReceiveAt(v, id, h))
 	}
 
 	return !slices.ContainsFunc(got.Receivers, isExtra) && !slices.ContainsFunc(ids, isMissing)

@@ -26,8 +26,8 @@ type row struct {
 type entry struct {
 	Name  string `cbor:"1,keyasint,omitempty"`
 	Since uint64 `cbor:"2,keyasint,omitempty"`
-	// Holds reports whether the object matches when. Principals stay in an entry that does not, so that their answers
-	// to the offers last.
+	// Holds reports whether the object matches when, or the target is admitted. Principals stay in an entry that does
+	// not hold, so that their answers to the offers last. A target stays, so that a step can admit it.
 	Holds     bool       `cbor:"3,keyasint,omitempty"`
 	Receivers []Receiver `cbor:"4,keyasint"`
 }

@@ -196,7 +196,7 @@ func newChange(tx *op.Tx, c *objects.Mutation, p *Policy, outcomes []outcome) *C
 		results[i] = outcomes[i].Result
 		isNew := existed && x.was.lacksTarget(&p.Declarations[i], &results[i])
 		if isNew && !admitsTarget(tx, c, &outcomes[i]) {
-			results[i].IDs = nil
+			results[i].Holds = false
 		}
 	}
 
@@ -217,10 +217,16 @@ func newChange(tx *op.Tx, c *objects.Mutation, p *Policy, outcomes []outcome) *C
 
 func (x *Change) noteOpened(d *Declaration, o *outcome, awaitsBuild bool) {
 	was := x.was.entryOf(d.Name)
+	next := x.next.entryOf(d.Name)
+	if d.Inherits() && !next.Holds {
+		return
+	}
+
 	opened := Opened{Declaration: d}
 	unknown := o.Texts
-	for _, to := range x.next.entryOf(d.Name).Receivers {
+	for _, to := range next.Receivers {
 		_, had := was.receiver(to.ID)
+		had = had && (was.Holds || !d.Inherits())
 		added := slices.Contains(o.Added, to.ID)
 		if added {
 			unknown--

@@ -175,3 +175,44 @@ func TestRenameRestartsTheBuildsOfManyOrganizations(t *testing.T) {
 
 	s.Comply()
 }
+
+func TestChangesBetweenThePlanAndTheStepOfAnInherit(t *testing.T) {
+	t.Parallel()
+	const (
+		reads  = `zoe object.get {"id":"$comment"}`
+		denied = reads + " -> not-found"
+	)
+
+	for name, test := range map[string]struct{ between, after string }{
+		"another field":      {`pat object.patch {"id":"$comment","patch":{"text":"a"}}`, reads},
+		"a removed value":    {`pat object.patch {"id":"$comment","patch":{"on":null}}`, denied},
+		"a deleted referrer": {`pat object.delete {"id":"$comment"}`, `pat object.restore {"id":"$comment"}` + "\n" + reads},
+		"a value that a write would refuse": {
+			`pat rollback.create {"target":"$comment","at":"$planted"}`, denied,
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+
+			// pat could read one post when setting the reference, and can read neither now.
+			s := story.New(t, testkit.NewSealed(t))
+			s.Play(`root principal.permit {"id":"root","permission":"data.read"}
+				zoe scope.create {"name":"team"} team=id
+				zoe scope.add_member {"id":"$team","principal_id":"$pat","role":"viewer"}
+				zoe object.create {"type":"post","data":{}} private=id
+				zoe object.create {"type":"post","data":{},"scope_id":"$team"} post=id
+				pat@none object.create {"type":"comment","data":{"on":"$private"}} comment=id planted=@
+				pat object.patch {"id":"$comment","patch":{"on":"$post"}}
+				zoe scope.remove_member {"id":"$team","principal_id":"$pat"}
+				root contract.set {"type":"comment","schema":{},"references":[` +
+				`{"path":"data.on","type":"post","inherit":true}]}`)
+
+			step := plan(t, s)
+			s.Play(test.between)
+			testkit.Do(t, s.Solo.Gateway.System(), references.BuildStep.Call, step)
+
+			s.Play(test.after)
+			s.Comply()
+		})
+	}
+}
