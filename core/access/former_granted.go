@@ -13,7 +13,7 @@ import (
 )
 
 // A write ends a grant as a withdrawal ends a share, so the former reader keeps the events from before it. Inherited
-// access leaves nothing behind: it counts only while the caller reads the target.
+// access leaves nothing behind: it counts only while the caller reads the target, or both objects are deleted.
 
 // withoutEndedGrants removes the reasons of an earlier state whose grant has been removed or changed since.
 func withoutEndedGrants(now, past state.View, h *objects.Header, why []op.Reason) []op.Reason {
@@ -39,22 +39,23 @@ func stillInherited(v *op.View, r op.Request, h *objects.Header, earlier []op.Re
 	}
 
 	target, ok := currentTarget(v.Now, h, earlier[at].ThroughID)
-	if !ok {
+	if !ok || (target.Lifecycle != objects.Active && h.Lifecycle == objects.Active) {
 		return nil
 	}
 
+	r.AsActive = target.ID
 	r.Time = v.Time
 	r.Past = false
 
 	return waysThrough(v.Now, r, target.ID)
 }
 
-// currentTarget returns an object that would give access to another one now, if the reference of that one named it.
+// currentTarget returns an object that the reference with inherit of another one could name now. It may be deleted.
 func currentTarget(v state.View, h *objects.Header, id urn.ID) (*objects.Header, bool) {
 	d, declared := grants.Inherited(v, h.Granting(v).Type)
 	target, ok := objects.Find(v, id)
 
-	return target, declared && ok && target.Lifecycle == objects.Active && d.Fits(target, h.OrgID)
+	return target, declared && ok && d.Fits(target, h.OrgID)
 }
 
 // ReadsThrough reports whether the caller would read an object by a target now, if the object were active and had that
@@ -67,7 +68,7 @@ func ReadsThrough(v *op.View, object, target urn.ID) bool {
 	}
 
 	t, ok := currentTarget(v.Now, h, target)
-	if !ok || !v.Decide("read", op.Read, op.Object(target)).Allowed {
+	if !ok || t.Lifecycle != objects.Active || !v.Decide("read", op.Read, op.Object(target)).Allowed {
 		return false
 	}
 

@@ -6,9 +6,11 @@ import (
 
 	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/access/consent"
+	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/grants"
+	"github.com/weir-store/weir/core/objects/references"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
@@ -81,9 +83,27 @@ func readByData(v *op.View, e *Event) bool {
 		revisions = revisions[1:]
 	}
 
+	if root, ok := cascadeRoot(v, e); ok { // it can have ended the inherited access
+		revisions = append(revisions, root.Revision-1)
+	}
+
 	return slices.ContainsFunc(revisions, func(revision uint64) bool {
 		return access.ReadBefore(v, e.TargetID, revision, e.Time)
 	})
+}
+
+// cascadeRoot returns the audit entry of the deletion whose cascade has deleted an inheriting object in an event.
+func cascadeRoot(v *op.View, e *Event) (*chain.Entry, bool) {
+	if e.Entry.Action != "delete" || !references.IsCascaded(e.Entry) || !isInheriting(v, e) {
+		return nil, false
+	}
+
+	sequence, found := audit.SequenceOf(v.Now, e.Entry.ParentTraceID)
+	if !found {
+		return nil, false
+	}
+
+	return audit.EntryAt(v.Now, sequence)
 }
 
 // grantedTo reports whether a grant gave the object of an event to a scope at that time.

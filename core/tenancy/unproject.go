@@ -23,9 +23,7 @@ var Unproject = op.NewCommand(Ops, op.Spec[UnprojectInput, op.Nothing]{
 	Summary: "End the share of an object into a scope; effective immediately on all nodes.",
 	Route:   "DELETE /v1/scopes/{id}/projections/{object_id}",
 	Access:  op.Anyone("revoke"),
-	Faults: []fault.Code{
-		fault.NotFound, fault.PermissionDenied, fault.ScopeFrozen, fault.AlreadyTerminal, fault.PreconditionFailed,
-	},
+	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied, fault.ScopeFrozen, fault.AlreadyTerminal},
 	Example: UnprojectInput{ID: sample.Scope, ObjectID: sample.Object},
 	Undo:    op.Reversible("scope.project"),
 	Relief:  true,
@@ -39,20 +37,17 @@ var Unproject = op.NewCommand(Ops, op.Spec[UnprojectInput, op.Nothing]{
 			return none, err
 		}
 	}
-
 	// This comes before the check of the scope, so that the object's owner learns nothing about
 	// scopes they cannot see.
 	p, ok := Projected(tx, in.ID, in.ObjectID)
 	if !ok || !p.Live() {
-		return none, checkNotGranted(tx, in.ID, in.ObjectID)
+		return none, nil
 	}
-
 	if !owner {
 		if err := tx.CheckRules("revoke", op.Object(in.ObjectID)); err != nil {
 			return none, err
 		}
 	}
-
 	active, err := checkFrozen(tx, in.ID, func() error {
 		switch {
 		case !in.WhileFrozen:
@@ -65,7 +60,6 @@ var Unproject = op.NewCommand(Ops, op.Spec[UnprojectInput, op.Nothing]{
 	if err != nil {
 		return none, err
 	}
-
 	p.revoke(tx, fault.Member{Name: "while_frozen", Value: !active})
 	return none, nil
 })
