@@ -66,7 +66,7 @@ func (p *Plan) Apply(ctx context.Context, run Run) error {
 	// In this order, each guard is in force before the one that it replaces ends. A rule comes before the schema that
 	// admits its fields, after the entries of renamed that extend it to the earlier paths, and is relaxed last.
 	for _, phase := range []func() error{
-		a.each(scopeKind, a.writeScope), a.each(contractKind, a.addRenames), a.writeConstraints,
+		a.each(scopeKind, a.writeScope), a.endOpeningsFirst, a.each(contractKind, a.addRenames), a.writeConstraints,
 		a.writeRules(tightens), a.writeContracts(tightens), a.writeRules(shifts), a.writeContracts(shifts),
 		a.endOpenings,
 		a.each(roleKind, a.writeRole), a.each(templateKind, a.writeTemplate), a.each(clusterKind, a.writeSettings),
@@ -156,7 +156,7 @@ func (a applier) addRenames(c *Change) error {
 
 	// A new grant waits for the rules, and one that is about to end gets no further paths.
 	fields = withoutOpenings(fields, func(o contract.Opening) bool {
-		return !hasOpening(c.from, o, c.to) || !hasOpening(c.to, o, c.from)
+		return !hasOpening(c.from, o, c.to) || !hasOpening(c.to, o, c.from) || a.endsFirst(c.identity, o, c.from)
 	})
 
 	return a.setContract(c.stored, contractInput(fields, a.model.records[c.identity]))

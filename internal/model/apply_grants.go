@@ -45,6 +45,29 @@ func (p *Plan) endsInheritFrom(typ string) bool {
 // ends reports whether a change removes an opening of a contract.
 func (c *Change) ends(o contract.Opening) bool { return !hasOpening(c.to, o, c.from) }
 
+// endsFirst reports whether an opening among some fields of a contract ends ahead of the other changes. That is so if
+// it is pruned or changed while a rule shifts, since the rule may stop hiding a field that the opening would show.
+func (p *Plan) endsFirst(id identity, o contract.Opening, fields object) bool {
+	return !hasOpening(p.contractAfter(id), o, fields) && len(p.directed(ruleKind, shifts, Create, Update)) > 0
+}
+
+// endOpeningsFirst removes the openings for which endsFirst is true, and changes nothing else in their contracts.
+func (a applier) endOpeningsFirst() error {
+	done := map[identity]bool{}
+
+	return a.forEach(a.changesOf(contractKind, Update, Remove), func(c *Change) error {
+		ends := func(o contract.Opening) bool { return a.endsFirst(c.identity, o, c.from) }
+		if done[c.identity] || !slices.ContainsFunc(openingsOf(c.from), ends) {
+			return nil
+		}
+
+		done[c.identity] = true
+		wanted := cmp.Or(a.model.records[c.identity], &record{})
+
+		return a.setContract(c.stored, contractInput(withoutOpenings(c.stored.fields, ends), wanted))
+	})
+}
+
 // endOpenings removes the openings that are pruned, before any rule that restricts them is relaxed or removed.
 func (a applier) endOpenings() error {
 	return a.forEach(a.changesOf(contractKind, Remove), func(c *Change) error {
@@ -59,9 +82,11 @@ func (a applier) endOpenings() error {
 	})
 }
 
-// withoutLast returns the fields of a changed contract without the openings that come last.
+// withoutLast returns the fields of a changed contract without the openings that come last or have ended first.
 func (p *Plan) withoutLast(c *Change) object {
-	return withoutOpenings(c.to, func(o contract.Opening) bool { return p.comesLast(c.identity, o) })
+	return withoutOpenings(c.to, func(o contract.Opening) bool {
+		return p.comesLast(c.identity, o) || p.endsFirst(c.identity, o, c.to)
+	})
 }
 
 // openLast gives a contract the openings that come last, and waits for their builds.

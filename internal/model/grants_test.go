@@ -212,12 +212,19 @@ scopes:
   news: {public: users}
 types:
   post:
-    schema: {properties: {salary: {type: number}}}
+    schema: {properties: {salary: {type: number}, bonus: {type: number}}}
     grants: {all: {to_scope: news}}
     rules: {hide: {redactions: {data.salary: {}}}}
 `
-	for _, removed := range []string{"    grants", "types"} {
-		next, _, _ := strings.Cut(guarded, removed)
+	withoutGuards, _, _ := strings.Cut(guarded, "    grants")
+	withoutType, _, _ := strings.Cut(guarded, "types")
+	const otherRule = "    rules: {hide: {redactions: {data.bonus: {}}}}\n"
+	wider := strings.Replace(withoutGuards, "{salary:", "{title: {type: string}, salary:", 1)
+
+	for _, next := range []string{
+		withoutGuards, withoutType, withoutGuards + otherRule, wider + otherRule,
+		wider + "    grants: {all: {to_scope: news, when: data.salary < 10}}\n" + otherRule,
+	} {
 		w := newWorld(t)
 		w.apply(guarded, plain)
 		post := call(t, w.Principal("bob"), "object.create", `{"type":"post","data":{"salary":4711}}`)
