@@ -7,6 +7,7 @@ import (
 
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/tests/fixture/inspect"
+	"github.com/weir-store/weir/tests/size"
 	"github.com/weir-store/weir/tests/testkit"
 	"github.com/weir-store/weir/tests/testkit/story"
 	"github.com/weir-store/weir/worker/references"
@@ -15,6 +16,25 @@ import (
 func TestReviewsOfAccessByData(t *testing.T) {
 	t.Parallel()
 	story.Run(t, "testdata/granted.txt", inspect.Functions{}.Open)
+}
+
+func TestReviewOfMoreChangesThanItExamines(t *testing.T) {
+	size.Long(t)
+	t.Parallel()
+
+	s := story.New(t, testkit.New(t))
+	s.Play(`root principal.permit {"id":"root","permission":"data.read"}
+		root contract.set {"type":"post","schema":{},"grants":{"reader":{"to":"data.reader"}}}
+		zoe object.create {"type":"post","data":{}} post=id`)
+	for range 20_020 / 2 {
+		s.Play(`zoe object.patch {"id":"$post","patch":{"reader":"$pat"}}
+			zoe object.patch {"id":"$post","patch":{"reader":null}}`)
+	}
+
+	s.Play(`zoe object.patch {"id":"$post","patch":{"reader":"$ada"}}
+		zoe access.who {"id":"$post","since":"2026-01-01T00:00:00Z"} -> warning~shorter
+		eve access.history {"action":"read","object_id":"$post"} -> has_more=false items.#=1
+		ada access.history {"action":"read","object_id":"$post"} -> has_more=true`)
 }
 
 const (

@@ -96,5 +96,9 @@ func neverReached(v *op.View, q *access.Question, p period) bool {
 	s.findOwners()
 	s.findReceivers()
 
-	return s.first(v.Caller.ID) == way{} && !s.isExhausted()
+	if s.first(v.Caller.ID) != (way{}) {
+		return false
+	}
+
+	return !s.isExhausted() || !v.Decide("read", op.Read, op.Object(q.ObjectID)).Allowed
 }
