@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -103,7 +104,8 @@ func (d *Deletion) IsDenied(v *op.View) bool {
 // declining never fails, and tests no content.
 func ReturnsTo(v *op.View, h *objects.Header) urn.ID {
 	previous := cmp.Or(h.PreviousOwnerID, h.OfferedBy)
-	if DeletionOf(v, h) != nil && identity.IsActive(v.Now, previous) {
+	lifecycle := state.OrZero(identity.Find(v.Now, previous)).Lifecycle
+	if (lifecycle == identity.Active || lifecycle == identity.Suspended) && DeletionOf(v, h) != nil {
 		return previous
 	}
 
