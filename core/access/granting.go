@@ -143,7 +143,7 @@ func (w *granting) check() error {
 		return err
 	}
 
-	return w.checkReferrers()
+	return w.checkDependents()
 }
 
 // checkScope applies the rules of a scope that gets the object, and for the scope of a model its other guards.

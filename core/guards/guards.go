@@ -17,13 +17,14 @@ import (
 	"github.com/weir-store/weir/core/rules"
 	"github.com/weir-store/weir/core/rules/quota"
 	"github.com/weir-store/weir/core/rules/ratelimit"
+	"github.com/weir-store/weir/core/tenancy"
 )
 
 // finding is a short name for the result of each function here.
 type finding = op.GuardFinding
 
 // Examiners returns the op.Wiring.Examiners of the commands that create, change or bind a guard, or that share,
-// patch or delete objects.
+// unshare, patch or delete objects.
 func Examiners() []op.Examiner {
 	return slices.Concat(shareExaminers(), []op.Examiner{
 		examine(contract.Set, ofContractSet),
@@ -36,6 +37,7 @@ func Examiners() []op.Examiner {
 		examine(reads.SetPolicy, ofReadPolicy),
 		examine(audit.Place, ofHold),
 		op.Examine(objects.Delete, ofDelete).If("", mayIgnoreReferrers),
+		op.Examine(tenancy.Unproject, ofUnproject).If("", mayStayGranted),
 		op.Examine(objects.Patch, ofPatch).If("patch", mayKeepValue("patch")),
 		op.Examine(objects.Modify, ofModify).If("set", mayKeepValue("set")),
 	})

@@ -1,9 +1,6 @@
 package tenancy
 
 import (
-	"slices"
-
-	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -26,28 +23,6 @@ func CheckGranted(tx *op.Tx, scope urn.ID, object *objects.Header) (objects.Verd
 	}
 
 	return proposeShare(tx, scope, object, false)
-}
-
-var onlyGranted = fault.Reason("grant-not-a-share", "the scope has the object by a grant of its contract, and not by "+
-	"a share; change its data so that the grant ends")
-
-// checkNotGranted returns an error if the caller reads an object that a grant gives to a scope.
-func checkNotGranted(tx *op.Tx, scope, object urn.ID) error {
-	h, ok := objects.Find(tx, object)
-	if !ok || h.Lifecycle != objects.Active {
-		return nil
-	}
-
-	isScope := func(id urn.ID) bool { return SameScope(id, scope) }
-	if !slices.ContainsFunc(state.Wired[Wiring](tx).GrantedScopes(tx, h), isScope) {
-		return nil
-	}
-
-	if !tx.View().Decide("read", op.Read, op.Object(object)).Allowed {
-		return nil
-	}
-
-	return fault.New(fault.PreconditionFailed, "%s", onlyGranted)
 }
 
 // grantedWarning tells the owner of an object that a list of its shares lacks the scopes of its grants.

@@ -27,7 +27,7 @@ var Unproject = op.NewCommand(Ops, op.Spec[UnprojectInput, op.Nothing]{
 	Example: UnprojectInput{ID: sample.Scope, ObjectID: sample.Object},
 	Undo:    op.Reversible("scope.project"),
 	Relief:  true,
-	Options: []op.Option{op.OnRecords(checkSharer, urn.PrefixObject)},
+	Options: []op.Option{op.OnRecords(checkSharer, urn.PrefixObject), op.AddsFindings},
 	Frozen:  op.EndsAccess,
 }, func(tx *op.Tx, in UnprojectInput) (op.Nothing, error) {
 	none := op.Nothing{}

@@ -194,7 +194,7 @@ func newChange(tx *op.Tx, c *objects.Mutation, p *Policy, outcomes []outcome) *C
 	results := make([]Result, len(outcomes))
 	for i := range outcomes {
 		results[i] = outcomes[i].Result
-		isNew := existed && x.was.lacksTarget(&p.Declarations[i], &results[i])
+		isNew := c.Before != nil && x.was.lacksTarget(&p.Declarations[i], &results[i])
 		if isNew && !admitsTarget(tx, c, &outcomes[i]) {
 			results[i].Holds = false
 		}
