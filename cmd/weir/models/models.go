@@ -75,7 +75,7 @@ func warn(c *cobra.Command, findings model.Problems) {
 
 // connect returns a runner for the whole cluster.
 func connect(target *remote.Target) (op.Runner, error) {
-	runner, endpoint, err := target.Connect(false)
+	runner, endpoint, err := target.ConnectWithOwnVersions()
 	if err != nil {
 		return nil, err
 	}

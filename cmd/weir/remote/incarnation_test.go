@@ -28,9 +28,10 @@ func TestIncarnationOutlastsTheProcess(t *testing.T) {
 	for _, run := range []struct {
 		incarnation string
 		version     uint64
-	}{{"1", 3}, {"2", 0}, {"2", 3}, {"2", 3}} {
+		own         bool
+	}{{"1", 3, false}, {"2", 0, false}, {"2", 3, true}, {"2", 3, false}, {"2", 3, false}} {
 		pool := &remote.Pool{Incarnations: dir}
-		runner, err := pool.Dial(remote.Endpoint{Servers: []string{server.URL}})
+		runner, err := pool.Dial(remote.Endpoint{Servers: []string{server.URL}, OwnVersions: run.own})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -48,7 +49,7 @@ func TestIncarnationOutlastsTheProcess(t *testing.T) {
 		sent = append(sent, <-received)
 	}
 
-	if want := []string{"", "", "1", "2"}; !slices.Equal(sent, want) {
-		t.Errorf("four processes sent the incarnations %q, want %q", sent, want)
+	if want := []string{"", "", "", "1", "2"}; !slices.Equal(sent, want) {
+		t.Errorf("five processes sent the incarnations %q, want %q", sent, want)
 	}
 }

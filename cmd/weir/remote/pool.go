@@ -2,6 +2,7 @@ package remote
 
 import (
 	"context"
+	"strconv"
 	"strings"
 	"sync"
 
@@ -34,14 +35,15 @@ func (p *Pool) Dial(e Endpoint) (op.Runner, error) {
 
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	key := strings.Join(append([]string{e.CAFile}, e.Servers...), "\x00")
+
+	key := strings.Join(append([]string{e.CAFile, strconv.FormatBool(e.OwnVersions)}, e.Servers...), "\x00")
 	c := p.clients[key]
 	if c == nil {
 		options := []client.Option{client.Attempts(attempts)}
 		if e.CAFile != "" {
 			options = append(options, client.CAFile(e.CAFile))
 		}
-		if p.Incarnations != "" {
+		if p.Incarnations != "" && !e.OwnVersions {
 			options = append(options, keepIncarnation(p.Incarnations, e.Servers))
 		}
 		var err error

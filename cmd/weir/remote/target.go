@@ -44,6 +44,8 @@ type Endpoint struct {
 	Org           urn.ID `json:"-"`
 	// Branch is the branch that the calls are in, if any. Only Target.Connect sets it.
 	Branch urn.ID `json:"-"`
+	// OwnVersions reports that the calls name only versions that they have read, so earlier restores do not matter.
+	OwnVersions bool `json:"-"`
 }
 
 // serves reports whether all of the servers belong to the endpoint.
@@ -243,6 +245,19 @@ func (t *Target) Connect(open bool) (op.Runner, Endpoint, error) {
 		return nil, e, err
 	}
 	runner, err := t.Dial(e)
+	return runner, e, err
+}
+
+// ConnectWithOwnVersions is Connect for a command that reads each version that it names.
+func (t *Target) ConnectWithOwnVersions() (op.Runner, Endpoint, error) {
+	_, e, err := t.Connect(false)
+	if err != nil {
+		return nil, e, err
+	}
+
+	e.OwnVersions = true
+	runner, err := t.Dial(e)
+
 	return runner, e, err
 }
 

@@ -141,7 +141,7 @@ func (o *options) run(c *cobra.Command, target *remote.Target) error {
 
 // connect sets the runners and the request ID, and replaces the names of a scope and an environment by their IDs.
 func (r *rewrite) connect(ctx context.Context, target *remote.Target) error {
-	runner, endpoint, err := target.Connect(false)
+	runner, endpoint, err := target.ConnectWithOwnVersions()
 	if err != nil {
 		return err
 	}
