@@ -83,7 +83,8 @@ func readByData(v *op.View, e *Event) bool {
 		revisions = revisions[1:]
 	}
 
-	if root, ok := cascadeRoot(v, e); ok { // it can have ended the inherited access
+	// The root of a cascade can have ended the inherited access.
+	if root, ok := cascadeRoot(v, e); ok && targetAt(v, e, root.Revision-1) == targetAt(v, e, e.Revision-1) {
 		revisions = append(revisions, root.Revision-1)
 	}
 

@@ -33,14 +33,23 @@ func targetsOf(v *op.View, e *Event) (targets []urn.ID) {
 	}
 
 	for _, revision := range sides(v, e) {
-		v.AtRevision(revision, func(past state.View) {
-			if target, ok := grants.Target(past, state.OrZero(objects.Find(past, e.Shared()))); ok {
-				targets = append(targets, target.ID)
-			}
-		})
+		if target := targetAt(v, e, revision); target != "" {
+			targets = append(targets, target)
+		}
 	}
 
 	return slices.Compact(targets)
+}
+
+// targetAt returns the target that the object of an event had at a revision; empty if it had none.
+func targetAt(v *op.View, e *Event, revision uint64) (id urn.ID) {
+	v.AtRevision(revision, func(past state.View) {
+		if target, ok := grants.Target(past, state.OrZero(objects.Find(past, e.Shared()))); ok {
+			id = target.ID
+		}
+	})
+
+	return id
 }
 
 // readsThrough reports whether the object of an event had one of the filter's targets, which the caller still reads.
