@@ -24,7 +24,7 @@ func ofContractSet(v *op.View, in contract.SetInput, out contract.Contract) []fi
 	}
 
 	found := slices.Concat(ofContract(v, c, in.References != nil), ofInvalidObjects(v, c))
-	found = slices.Concat(found, ofGrants(v, c, in.Grants == nil), ofLiftedRedactions(v, c, &out))
+	found = slices.Concat(found, ofGrants(v, c, in.Grants == nil), ofLiftedRules(v, c, &out))
 	found = slices.Concat(ofRemovedEntries(out.RemovedRenames), found, ofOldPaths(v, c), ofConflicts(v, c))
 
 	f := fieldsUnder(v, c)

@@ -32,6 +32,8 @@ type ruleExaminer struct {
 	cached, parsed int
 	// stages caches the result of visibleStages.
 	stages []string
+	// populated caches the results of hasObjects, whose keys have any scope.
+	populated map[typeIn]bool
 }
 
 // typeIn is an object type in an organization, or in the cluster.
@@ -41,7 +43,9 @@ type typeIn struct {
 }
 
 func newRuleExaminer(v *op.View) *ruleExaminer {
-	return &ruleExaminer{v: v, fields: map[typeIn]*fields{}, types: map[typeIn][]finding{}}
+	return &ruleExaminer{
+		v: v, fields: map[typeIn]*fields{}, types: map[typeIn][]finding{}, populated: map[typeIn]bool{},
+	}
 }
 
 // ExamineRules returns a function for the findings of stored rules. A rule that the caller may not read has none.
@@ -84,7 +88,9 @@ func ofChangedRule(v *op.View, id urn.ID, describe func(r *examinedRule)) []find
 	r := newExaminedRule(v, stored)
 	describe(r)
 
-	return newRuleExaminer(v).examine(r)
+	e := newRuleExaminer(v)
+
+	return append(e.examine(r), e.ofLiftingGrants(r)...)
 }
 
 // examinedRule is a rule with its parsed conditions, and the targets that are examined.

@@ -95,8 +95,8 @@ func mayCreatePersonal(call op.Applied) bool {
 	return canon.Peek(first, "org_id") == nil && mayShareInOrg(call, call.ID("scope_id"), "")
 }
 
-func mayRestoreShare(call op.Applied) bool {
-	return namesNoOrg(call) && bytes.Contains(call.Output, []byte(`"entity":"`+tenancy.EntityProjection+`"`))
+func mayRollBackShare(call op.Applied) bool {
+	return bytes.Contains(call.Output, []byte(`"entity":"`+tenancy.EntityProjection+`"`))
 }
 
 func mayExamineMerge(call op.Applied) bool {
@@ -104,7 +104,7 @@ func mayExamineMerge(call op.Applied) bool {
 }
 
 func mayExamineRollback(call op.Applied) bool {
-	return mayRestoreShare(call) || mayRollBackTarget(call) || mayRestoreInvalid(call)
+	return mayRollBackShare(call) || mayRollBackTarget(call) || mayRestoreInvalid(call)
 }
 
 func ofProject(v *op.View, _ tenancy.ProjectInput, out tenancy.Projection) []finding {
@@ -180,7 +180,9 @@ func ofEnvironment(v *op.View, in environments.CreateInput, out environments.Env
 }
 
 func ofRollback[In any](v *op.View, in In, out temporal.Outcome) []finding {
-	return slices.Concat(ofRestoredShares(v, out), ofRolledBackTargets(v, out), ofRestoredData(v, in, out))
+	return slices.Concat(
+		ofRestoredShares(v, out), ofRolledBackShares(v, out), ofRolledBackTargets(v, out), ofRestoredData(v, in, out),
+	)
 }
 
 // ofRestoredShares examines the shares that are active after a rollback. Only the owner of an object can restore its

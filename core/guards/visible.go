@@ -2,12 +2,16 @@ package guards
 
 import (
 	"iter"
+	"slices"
 
 	"github.com/weir-store/weir/core/audit/reads"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/objects/grants"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/registry/contract"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -113,6 +117,26 @@ func visibleObjects(v *op.View, typ, order string, limit int) iter.Seq[*objects.
 			}
 		}
 	}
+}
+
+// seesObjects reports whether the caller can learn of an object of a type in a scope, or anywhere if that is empty.
+func seesObjects(v *op.View, typ string, scope urn.ID) bool {
+	if scope == "" {
+		return v.Caller.Holds(op.Administer) && contract.MayHaveObjects(v, typ)
+	}
+
+	seesAll := v.Caller.Holds(op.Administer) && v.Caller.Holds(op.ReadData)
+	if !seesAll && !tenancy.MayListShares(v, scope) {
+		return false
+	}
+
+	shares := state.Take(tenancy.Listed(v, scope, op.ObjectQuery{Type: typ}).Each, sampledObjects)
+	isRead := func(p *tenancy.Projection) bool { return v.Decide("read", op.Read, op.Object(p.ObjectID)).Allowed }
+	if !seesAll {
+		return slices.ContainsFunc(shares, isRead)
+	}
+
+	return len(shares) > 0 || len(grants.Sources(v, scope, "", typ)) > 0
 }
 
 // readData returns the data of some objects as the caller reads them, up to a size. No read is recorded, so it leaves

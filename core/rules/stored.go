@@ -100,6 +100,24 @@ func WithPaths(v *op.View, typ string, org urn.ID) (all []*Stored) {
 	return all
 }
 
+// Restricting returns the active rules that the caller may read, and that hide fields or deny calls whatever the data
+// are. With a type, it returns only those that are bound to it.
+func Restricting(v *op.View, typ string) (all []*Stored) {
+	rows := byPriority.Under(v)
+	if typ != "" {
+		t := target{TargetObjectType, typ}
+		rows = slices.Values(slices.Concat(boundRules(v, t, false), boundRules(v, t, true)))
+	}
+
+	for r := range rows {
+		if (r.hides() || (r.denies() && !r.isOnData())) && r.readable(v) {
+			all = append(all, r.stored())
+		}
+	}
+
+	return all
+}
+
 func (r *row) stored() *Stored {
 	return &Stored{Rule: r.shown(), Parsed: r.hides() || r.limits(), MayCoverFiles: r.MayCoverFiles, row: r}
 }
