@@ -1,6 +1,7 @@
 package model
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -51,6 +52,9 @@ type applier struct {
 	*writer
 	*Plan
 	waiting func(what string)
+	// written has the last fields that each contract was given, and ended the contracts of endOpeningsFirst.
+	written map[identity]object
+	ended   map[identity]bool
 }
 
 // Apply makes the changes, and adds the findings that the guards then have. It returns Errors without a change if
@@ -61,14 +65,17 @@ func (p *Plan) Apply(ctx context.Context, run Run) error {
 	}
 
 	s := session{ctx: ctx, runner: run.Runner, requestID: run.RequestID}
-	a := applier{&writer{session: s, app: p.App, scopeIDs: p.store.scopeIDs()}, p, run.Waiting}
+	a := applier{
+		writer: &writer{session: s, app: p.App, scopeIDs: p.store.scopeIDs()}, Plan: p, waiting: run.Waiting,
+		written: map[identity]object{}, ended: map[identity]bool{},
+	}
 
 	// In this order, each guard is in force before the one that it replaces ends. A rule comes before the schema that
 	// admits its fields, after the entries of renamed that extend it to the earlier paths, and is relaxed last.
 	for _, phase := range []func() error{
-		a.each(scopeKind, a.writeScope), a.endOpeningsFirst, a.each(contractKind, a.addRenames), a.writeConstraints,
-		a.writeRules(tightens), a.writeContracts(tightens), a.writeRules(shifts), a.writeContracts(shifts),
-		a.endOpenings,
+		a.each(scopeKind, a.writeScope), a.each(contractKind, a.addRenames), a.writeConstraints,
+		a.writeRules(tightens), a.writeContracts(tightens),
+		a.endOpeningsFirst, a.writeRules(shifts), a.writeContracts(shifts), a.endOpenings,
 		a.each(roleKind, a.writeRole), a.each(templateKind, a.writeTemplate), a.each(clusterKind, a.writeSettings),
 		a.writeRules(relaxes), a.prune, a.each(scopeKind, a.publish), a.each(contractKind, a.openLast),
 	} {
@@ -156,10 +163,10 @@ func (a applier) addRenames(c *Change) error {
 
 	// A new grant waits for the rules, and one that is about to end gets no further paths.
 	fields = withoutOpenings(fields, func(o contract.Opening) bool {
-		return !hasOpening(c.from, o, c.to) || !hasOpening(c.to, o, c.from) || a.endsFirst(c.identity, o, c.from)
+		return !hasOpening(c.from, o, c.to) || !hasOpening(c.to, o, c.from)
 	})
 
-	return a.setContract(c.stored, contractInput(fields, a.model.records[c.identity]))
+	return a.putContract(c, fields)
 }
 
 // writeContracts returns a phase that sets the contracts whose change has a direction, and waits for their references.
@@ -176,9 +183,24 @@ func (a applier) writeContracts(d direction) func() error {
 // writeContract sets a contract, and keeps the findings about the guards of others whose field it lacks. The findings
 // of the model's own guards are read when all of them have changed.
 func (a applier) writeContract(c *Change) error {
-	err := a.setContract(c.stored, contractInput(a.withoutLast(c), a.model.records[c.identity]))
+	hasEnded := func(o contract.Opening) bool { return a.ended[c.identity] && a.loses(c.identity, o, c.to) }
+	err := a.putContract(c, withoutOpenings(a.withoutLast(c), hasEnded))
 	for _, x := range c.stored.findings {
 		if x.Code == "guard-path-undeclared" && !a.namesOwnGuard(c.Name, x.Detail) {
+			a.Findings = append(a.Findings, a.model.file.warning(c.identity, x))
+		}
+	}
+
+	return err
+}
+
+// putContract stores some fields as the contract of a change. It keeps the findings about the rules that new access
+// lifts, which only this call reports.
+func (a applier) putContract(c *Change, fields object) error {
+	a.written[c.identity] = fields
+	err := a.setContract(c.stored, contractInput(fields, cmp.Or(a.model.records[c.identity], &record{})))
+	for _, x := range c.stored.findings {
+		if x.Code == "rule-lifted" {
 			a.Findings = append(a.Findings, a.model.file.warning(c.identity, x))
 		}
 	}

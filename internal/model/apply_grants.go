@@ -1,10 +1,11 @@
 package model
 
 import (
-	"cmp"
 	"slices"
 
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/registry/contract"
+	"github.com/weir-store/weir/core/rules"
 	"github.com/weir-store/weir/internal/builds"
 )
 
@@ -45,26 +46,46 @@ func (p *Plan) endsInheritFrom(typ string) bool {
 // ends reports whether a change removes an opening of a contract.
 func (c *Change) ends(o contract.Opening) bool { return !hasOpening(c.to, o, c.from) }
 
-// endsFirst reports whether an opening among some fields of a contract ends ahead of the other changes. That is so if
-// it is pruned or changed while a rule shifts, since the rule may stop hiding a field that the opening would show.
-func (p *Plan) endsFirst(id identity, o contract.Opening, fields object) bool {
-	return !hasOpening(p.contractAfter(id), o, fields) && len(p.directed(ruleKind, shifts, Create, Update)) > 0
+// loses reports whether the apply prunes or changes an opening among some fields of a contract.
+func (p *Plan) loses(id identity, o contract.Opening, fields object) bool {
+	return !hasOpening(p.contractAfter(id), o, fields)
 }
 
-// endOpeningsFirst removes the openings for which endsFirst is true, and changes nothing else in their contracts.
-func (a applier) endOpeningsFirst() error {
-	done := map[identity]bool{}
+// shiftsRuleOf reports whether a rule shifts that can cover the objects of a type, their files or their referrers.
+func (p *Plan) shiftsRuleOf(typ string) bool {
+	covered := []string{typ, objects.FileType}
+	for _, r := range p.store.records.sorted(contractKind) {
+		if slices.ContainsFunc(openingsOf(r.fields), func(o contract.Opening) bool { return o.TargetType == typ }) {
+			covered = append(covered, r.name)
+		}
+	}
 
+	return slices.ContainsFunc(p.directed(ruleKind, shifts, Create, Update), func(c *Change) bool {
+		isCovered := func(target object) bool {
+			return target["target_type"] != rules.TargetObjectType || slices.Contains(covered, asText(target["target_id"]))
+		}
+
+		return slices.ContainsFunc(bindingsOf(c.from, nil), isCovered)
+	})
+}
+
+// endOpeningsFirst removes the openings that are pruned or changed, if a rule for their objects is about to shift. It
+// may stop hiding a field that they would show. Other openings last until their successors are built.
+func (a applier) endOpeningsFirst() error {
 	return a.forEach(a.changesOf(contractKind, Update, Remove), func(c *Change) error {
-		ends := func(o contract.Opening) bool { return a.endsFirst(c.identity, o, c.from) }
-		if done[c.identity] || !slices.ContainsFunc(openingsOf(c.from), ends) {
+		fields, ok := a.written[c.identity]
+		if !ok {
+			fields = c.stored.fields
+		}
+
+		ends := func(o contract.Opening) bool { return a.loses(c.identity, o, fields) }
+		if !slices.ContainsFunc(openingsOf(fields), ends) || !a.shiftsRuleOf(c.Name) {
 			return nil
 		}
 
-		done[c.identity] = true
-		wanted := cmp.Or(a.model.records[c.identity], &record{})
+		a.ended[c.identity] = true
 
-		return a.setContract(c.stored, contractInput(withoutOpenings(c.stored.fields, ends), wanted))
+		return a.putContract(c, withoutOpenings(fields, ends))
 	})
 }
 
@@ -76,17 +97,14 @@ func (a applier) endOpenings() error {
 		}
 
 		omit := func(o contract.Opening) bool { return c.ends(o) || a.comesLast(c.identity, o) }
-		wanted := cmp.Or(a.model.records[c.identity], &record{})
 
-		return a.setContract(c.stored, contractInput(withoutOpenings(c.from, omit), wanted))
+		return a.putContract(c, withoutOpenings(c.from, omit))
 	})
 }
 
-// withoutLast returns the fields of a changed contract without the openings that come last or have ended first.
+// withoutLast returns the fields of a changed contract without the openings that come last.
 func (p *Plan) withoutLast(c *Change) object {
-	return withoutOpenings(c.to, func(o contract.Opening) bool {
-		return p.comesLast(c.identity, o) || p.endsFirst(c.identity, o, c.to)
-	})
+	return withoutOpenings(c.to, func(o contract.Opening) bool { return p.comesLast(c.identity, o) })
 }
 
 // openLast gives a contract the openings that come last, and waits for their builds.
@@ -96,8 +114,7 @@ func (a applier) openLast(c *Change) error {
 		return nil
 	}
 
-	wanted := a.model.records[c.identity]
-	if err := a.setContract(c.stored, contractInput(fields, wanted)); err != nil {
+	if err := a.putContract(c, fields); err != nil {
 		return err
 	}
 
@@ -106,7 +123,7 @@ func (a applier) openLast(c *Change) error {
 		return err
 	}
 
-	return builds.Failures(wanted.declaredIn(built))
+	return builds.Failures(a.model.records[c.identity].declaredIn(built))
 }
 
 // declaredIn returns a stored contract with only the references and the grants of the model. The failed build of

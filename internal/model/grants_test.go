@@ -244,3 +244,59 @@ types:
 		w.expectChanges(next, prune)
 	}
 }
+
+func TestGrantOutlastsTheShiftOfAnotherTypesRule(t *testing.T) {
+	t.Parallel()
+
+	const before = `app: x
+scopes:
+  news: {public: users}
+types:
+  post:
+    schema: {}
+    grants: {all: {to_scope: news}}
+  memo:
+    schema: {properties: {a: {}, b: {}}}
+    rules: {hide: {redactions: {data.a: {}}}}
+`
+	w := newWorld(t)
+	w.apply(before, plain)
+	post := call(t, w.Principal("bob"), "object.create", `{"type":"post","data":{}}`)
+	get := objects.GetInput{ID: urn.ID(fmt.Sprint(post["id"]))}
+
+	ann := w.Principal("ann")
+	w.admin = watched{w.admin, func(c *op.Call) error {
+		if _, err := objects.Get.Call(t.Context(), ann, get); err != nil {
+			return fmt.Errorf("the post is unreadable after %s: %w", c.Op, err)
+		}
+
+		return nil
+	}}
+
+	w.apply(edited(t, edited(t, before, "{all:", "{public:"), "data.a", "data.b"), prune)
+}
+
+func TestGrantsThatOpenMoreThanTheyAppearTo(t *testing.T) {
+	t.Parallel()
+
+	const before = `app: x
+types:
+  task:
+    schema: {properties: {by: {type: string}, pin: {}, status: {}}}
+`
+	w := newWorld(t)
+	w.apply(before, plain)
+
+	bob := w.Principal("bob")
+	team := call(t, bob, "scope.create", `{"name":"team"}`)["id"]
+	call(t, bob, "object.create", `{"type":"task","data":{"pin":1},"scope_id":%q}`, team)
+	call(t, bob, "rule.create", `{"name":"pins","rule_type":"redaction","effect":"deny","scope_id":%[1]q,`+
+		`"conditions":{"redactions":{"data.pin":{}}},"targets":[{"target_type":"scope","target_id":%[1]q}]}`, team)
+
+	after := before + `    grants: {by: {to: data.by, when: "data.status != 'draft'"}}` + "\n"
+	w.expectNote(after, "lack the fields of its condition")
+
+	if findings := w.applied(after, plain).Findings; !strings.Contains(findings.Error(), `"pins"`) {
+		t.Errorf("the apply has the findings %v, want one about the rule pins", findings)
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	principals "github.com/weir-store/weir/core/identity"
+	"github.com/weir-store/weir/core/objects/search"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/registry/contract"
 	"github.com/weir-store/weir/core/tenancy"
@@ -32,6 +33,11 @@ func (c *Change) noteOpenings() {
 			notes = append(notes, name+" opens private objects, also fields that only their scopes hide; it reaches "+
 				"existing ones in steps, so they have a gap until its build is ready")
 		}
+
+		if matchesAbsentFields(o, c.to) {
+			notes = append(notes, name+" also matches objects that lack the fields of its condition; "+
+				"make them required, or compare with = or IN")
+		}
 	}
 
 	for _, was := range openingsOf(c.from) {
@@ -41,6 +47,20 @@ func (c *Change) noteOpenings() {
 	}
 
 	c.Note = strings.Join(notes, "; ")
+}
+
+// matchesAbsentFields reports whether a condition holds for empty data, although the schema requires none of its
+// fields. In SQL, a comparison with a missing value is not true.
+func matchesAbsentFields(o contract.Opening, fields object) bool {
+	p, f := search.ParsePredicate(o.When, "", false)
+	if o.When == "" || f != nil || !slices.ContainsFunc(p.Paths(), search.Path.InData) {
+		return false
+	}
+
+	required := asTexts(asObject(fields["schema"])["required"])
+	isRequired := func(path search.Path) bool { return path.InData() && slices.Contains(required, path[1]) }
+
+	return !slices.ContainsFunc(p.Paths(), isRequired) && p.Evaluate(&search.Facts{}) == search.Holds
 }
 
 // contractAfter returns the fields that a stored or a new contract has after the apply; nil if it is not in force.
