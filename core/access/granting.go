@@ -143,7 +143,11 @@ func (w *granting) check() error {
 		return err
 	}
 
-	return w.checkDependents()
+	if err := w.checkDependents(); err != nil {
+		return err
+	}
+
+	return w.checkOwnWrites()
 }
 
 // checkScope applies the rules of a scope that gets the object, and for the scope of a model its other guards.

@@ -14,8 +14,12 @@ import (
 // A new way to an object is also one to its files and its referrers, without the rules that a scope or a group has for
 // their type. An editor could otherwise read a hidden comment by assigning its post to themselves.
 
+var showsDependents = fault.Reason("grant-shows-dependents", "the change can give new access to the files of the "+
+	"object or to the objects that inherit from it, in which a rule of a scope hides something from you; ask a "+
+	"principal that reads all of them, or have the rule bound to their type")
+
 // checkDependents returns an error if a new way to the object lifts a rule that binds the caller on its files, its
-// referrers or their files. Whether any exist does not count, since the caller may not know that.
+// referrers or their files. It also does so if there are none, since their existence can be hidden.
 func (w *granting) checkDependents() error {
 	if w.change.Before == nil || w.tx.Caller.AllData || (!rules.AnyDenies(w.tx) && !rules.Redacts(w.tx)) {
 		return nil
@@ -38,7 +42,8 @@ func (w *granting) checkDependents() error {
 	for _, d := range dependentsOf(w.tx, h) {
 		r.Target = d.target
 		if o := w.liftingRules(m, &r, d.header, ways); o != nil {
-			return w.denied(op.Decision{}, fault.New(fault.PermissionDenied, "%s", showsHidden), o)
+			f := fault.New(fault.PermissionDenied, "%s", showsDependents).With("object_type", d.header.Type)
+			return w.denied(op.Decision{}, f, o)
 		}
 	}
 
