@@ -194,18 +194,23 @@ func (a applier) writeContract(c *Change) error {
 	return err
 }
 
-// putContract stores some fields as the contract of a change. It keeps the findings about the rules that new access
-// lifts, which only this call reports.
+// putContract stores some fields as the contract of a change.
 func (a applier) putContract(c *Change, fields object) error {
 	a.written[c.identity] = fields
 	err := a.setContract(c.stored, contractInput(fields, cmp.Or(a.model.records[c.identity], &record{})))
-	for _, x := range c.stored.findings {
-		if x.Code == "rule-lifted" {
-			a.Findings = append(a.Findings, a.model.file.warning(c.identity, x))
-		}
-	}
+	a.keepLifted(c.identity, c.stored.findings)
 
 	return err
+}
+
+// keepLifted keeps the findings of a call about the rules that grants lift, since the stored guards do not have them.
+func (a applier) keepLifted(id identity, found []op.GuardFinding) {
+	for _, x := range found {
+		warning := a.model.file.warning(id, x)
+		if x.Code == "rule-lifted" && !slices.Contains(a.Findings, warning) {
+			a.Findings = append(a.Findings, warning)
+		}
+	}
 }
 
 // namesOwnGuard reports whether a text names a rule of the application, or one of its unique constraints of a type.

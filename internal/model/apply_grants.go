@@ -51,12 +51,14 @@ func (p *Plan) loses(id identity, o contract.Opening, fields object) bool {
 	return !hasOpening(p.contractAfter(id), o, fields)
 }
 
-// shiftsRuleOf reports whether a rule shifts that can cover the objects of a type, their files or their referrers.
+// shiftsRuleOf reports whether a rule shifts that can cover the objects of a type, their files, referrers or targets.
 func (p *Plan) shiftsRuleOf(typ string) bool {
 	covered := []string{typ, objects.FileType}
 	for _, r := range p.store.records.sorted(contractKind) {
-		if slices.ContainsFunc(openingsOf(r.fields), func(o contract.Opening) bool { return o.TargetType == typ }) {
-			covered = append(covered, r.name)
+		for _, o := range openingsOf(r.fields) {
+			if o.TargetType == typ || (o.TargetType != "" && r.name == typ) {
+				covered = append(covered, r.name, o.TargetType)
+			}
 		}
 	}
 

@@ -52,8 +52,10 @@ func (a applier) runRuleSteps(steps []step, causes []*Change) error {
 		return a.failed(causes[index].identity, err)
 	}
 
-	// The removal of a target needs the ID of a rule's successor.
 	for i, x := range steps {
+		a.keepLifted(causes[i].identity, findingsOf(asObject(outputs[i])))
+
+		// The removal of a target needs the ID of a rule's successor.
 		if x.operation == rules.Create.Operation && causes[i].stored != nil {
 			causes[i].stored.id = asText(asObject(outputs[i])["id"])
 		}

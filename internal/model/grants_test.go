@@ -299,4 +299,44 @@ types:
 	if findings := w.applied(after, plain).Findings; !strings.Contains(findings.Error(), `"pins"`) {
 		t.Errorf("the apply has the findings %v, want one about the rule pins", findings)
 	}
+
+	after += "    rules: {viewers: {role: viewer, redactions: {data.status: {}}}}\n"
+	if findings := w.applied(after, plain).Findings; !strings.Contains(findings.Error(), "only through some scopes") {
+		t.Errorf("the apply of a later rule has the findings %v, want one about the grant", findings)
+	}
+}
+
+func TestPrunedInheritEndsBeforeTheRuleOfItsTargetShifts(t *testing.T) {
+	t.Parallel()
+
+	const (
+		rule      = "    rules: {closed: {action: [read], principal_kind: user}}\n"
+		reference = "    references: [{path: data.post, type: post, inherit: true}]\n"
+		before    = `app: x
+scopes:
+  news: {public: users}
+types:
+  post:
+    schema: {}
+    grants: {all: {to_scope: news}}
+` + rule + "  comment:\n    schema: {}\n" + reference
+	)
+
+	w := newWorld(t)
+	w.apply(edited(t, before, rule, ""), plain)
+	bob := w.Principal("bob")
+	post := call(t, bob, "object.create", `{"type":"post","data":{}}`)
+	comment := call(t, bob, "object.create", `{"type":"comment","data":{"post":%q}}`, post["id"])
+	w.apply(before, plain)
+
+	ann := w.Principal("ann")
+	w.admin = watched{w.admin, func(c *op.Call) error {
+		if _, err := objects.Get.Call(t.Context(), ann, objects.GetInput{ID: urn.ID(fmt.Sprint(comment["id"]))}); err == nil {
+			return fmt.Errorf("a stranger reads the comment after %s", c.Op)
+		}
+
+		return nil
+	}}
+
+	w.apply(edited(t, edited(t, before, "kind: user", "kind: service"), reference, ""), prune)
 }
