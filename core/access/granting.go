@@ -61,6 +61,8 @@ type granting struct {
 	opened []grants.Opened
 	// testsHidden reports that a declaration reads content which is hidden from the caller.
 	testsHidden bool
+	// assumed has the names of the declarations that count as opened for that reason.
+	assumed []string
 }
 
 // writesStored reports whether the caller has sent new content for a stored object.
@@ -113,6 +115,7 @@ func (w *granting) assumeOpened(d *grants.Declaration) {
 	}
 
 	w.opened = append(w.opened, assumed)
+	w.assumed = append(w.assumed, d.Name)
 }
 
 // check returns an error unless the caller may give the new access.

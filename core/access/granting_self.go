@@ -2,12 +2,14 @@ package access
 
 import (
 	"slices"
+	"strconv"
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/grants"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
@@ -26,19 +28,20 @@ func (w *granting) checkOwnWrites() error {
 	}
 
 	j := callerEvaluator(w.tx.View())
+	var compared []urn.ID
 	for i := range w.opened {
 		o := &w.opened[i]
-		if j == nil || o.Gives() != op.Write || !w.reachesCaller(j, o) {
-			continue
-		}
-
 		added := op.Reason{Level: op.Write}
 		if o.IsToScope() {
 			added.ScopeID = o.IDs[0]
 		}
 
-		h := w.change.After
-		if j.liftsFileRule(h, added) || j.liftsProtection(h.ID, h, added) || j.liftsProtection(h.ID, anyFileOf(h), added) {
+		if j == nil || o.Gives() != op.Write || slices.Contains(compared, added.ScopeID) || !w.letsCallerWrite(o) {
+			continue
+		}
+
+		compared = append(compared, added.ScopeID)
+		if h := w.change.After; j.liftsDenial(h, added) || j.liftsProtections(h, added) {
 			return w.denied(op.Decision{}, fault.New(fault.PermissionDenied, "%s", liftsOwnRule), o)
 		}
 	}
@@ -46,15 +49,16 @@ func (w *granting) checkOwnWrites() error {
 	return nil
 }
 
-// reachesCaller reports whether the caller is a new receiver. If that depends on hidden content, it counts as one.
-func (w *granting) reachesCaller(j *evaluator, o *grants.Opened) bool {
+// letsCallerWrite reports whether the caller is a new writer. If that depends on hidden content, it counts as one.
+func (w *granting) letsCallerWrite(o *grants.Opened) bool {
+	subject := tenancy.SubjectOf(w.tx, w.tx.Caller.ID)
 	if o.IsToScope() {
-		return len(j.distinctRoles(o.IDs[0])) > 0
+		held := effective(w.tx, subject.Held(w.tx, o.IDs[0]), w.tx.Time())
+
+		return slices.ContainsFunc(held, func(m tenancy.Holding) bool { return m.Role.Cap() >= op.Write })
 	}
 
-	subject := tenancy.SubjectOf(w.tx, w.tx.Caller.ID)
-
-	return w.testsHidden || slices.ContainsFunc(o.IDs, func(id urn.ID) bool {
+	return slices.Contains(w.assumed, o.Name) || slices.ContainsFunc(o.IDs, func(id urn.ID) bool {
 		_, ok := groupOf(w.tx, &subject, id)
 
 		return ok
@@ -67,34 +71,76 @@ func (j *evaluator) writeRequest(action string, object urn.ID) op.Request {
 	}
 }
 
-// liftsFileRule reports whether a rule denies a change of an object's files on each present way, but not on a new one.
-func (j *evaluator) liftsFileRule(h *objects.Header, added op.Reason) bool {
-	state.Charge(j.view, 3*decisionWork)
+// liftsDenial reports whether a rule denies a rollback of an object, or a change of its files, on each present way but
+// not on a new one.
+func (j *evaluator) liftsDenial(h *objects.Header, added op.Reason) bool {
+	state.Charge(j.view, 4*decisionWork)
 	ways := j.reasons(j.writeRequest("update", h.ID))
 
-	return slices.ContainsFunc([]string{"create", "update", "delete"}, func(action string) bool {
+	return slices.ContainsFunc([]string{"rollback", "create", "update", "delete"}, func(action string) bool {
 		r := j.writeRequest(action, h.ID)
-		r.Target.File = true
+		r.Target.File = action != "rollback"
 
 		return j.applyRules(&r, slices.Clone(ways)).DeniedBy != "" && j.applyRules(&r, []op.Reason{added}).Allowed
 	})
 }
 
-// liftsProtection is liftsFileRule for the protected paths of an object, or of its files. h is the one or the other.
-func (j *evaluator) liftsProtection(object urn.ID, h *objects.Header, added op.Reason) bool {
-	if !rules.AnyProtects(j.view) {
-		return false
+// liftsProtections is liftsDenial for the protected paths of an object and its files.
+func (j *evaluator) liftsProtections(h *objects.Header, added op.Reason) bool {
+	lifts := func(action string, changed *objects.Header) bool {
+		now := j.protections(j.writeRequest(action, h.ID), changed)
+		if len(now.ways) == 0 {
+			return false
+		}
+
+		onAdded := j.protectionsIn(j.writeRequest(action, ""), changed, added.ScopeID)
+		lasting := j.pathSetOf(slices.Concat(now.always, onAdded.always))
+		ways := slicesx.Map(now.ways, j.pathSetOf)
+
+		return slices.ContainsFunc(now.paths, func(path string) bool {
+			keys := j.enclosingKeys(path)
+			state.Charge(j.view, len(keys)*len(ways)*state.StepWork)
+			isOpen := func(protected pathSet) bool { return !protected.hasAny(keys) }
+
+			return isOpen(lasting) && !slices.ContainsFunc(ways, isOpen)
+		})
 	}
 
-	now := j.protections(j.writeRequest("update", object), h)
-	onAdded := j.protectionsIn(j.writeRequest("update", ""), h, added.ScopeID)
-	after := protections{always: slices.Concat(now.always, onAdded.always), paths: now.paths}
+	file := anyFileOf(h)
 
-	return slices.ContainsFunc(now.paths, func(path string) bool {
-		isChanged := func(other string) bool { return other == path }
-		was, _ := now.violated(isChanged)
-		is, _ := after.violated(isChanged)
+	return rules.AnyProtects(j.view) && (lifts("update", h) || lifts("update", file) || lifts("create", file))
+}
 
-		return was != "" && is == ""
-	})
+// pathSet has the keys of some paths.
+type pathSet map[string]bool
+
+func (s pathSet) hasAny(keys []string) bool {
+	return slices.ContainsFunc(keys, func(key string) bool { return s[key] })
+}
+
+func (j *evaluator) pathSetOf(all []rules.Protection) pathSet {
+	set := pathSet{}
+	for _, protection := range all {
+		for _, path := range protection.Paths {
+			keys := j.enclosingKeys(path)
+			set[keys[len(keys)-1]] = true
+		}
+	}
+
+	return set
+}
+
+// enclosingKeys returns a key for the data, for each field on the way to a path, and for the path itself.
+func (j *evaluator) enclosingKeys(path string) []string {
+	var names []string
+	for _, reading := range op.Readings(j.view, path) { // filters use the last reading
+		names = reading.Names()
+	}
+
+	keys := []string{""}
+	for i, name := range names {
+		keys = append(keys, keys[i]+strconv.Quote(name))
+	}
+
+	return keys
 }

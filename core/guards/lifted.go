@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/registry/contract"
 	"github.com/weir-store/weir/core/rules"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
@@ -45,7 +46,8 @@ func ofLiftedRules(v *op.View, c, out *contract.Contract) (all []finding) {
 			pointer = "/references"
 		}
 
-		if all = append(all, ruleLifted(r, c.Type, &added[at], pointer)); len(all) == maxRuleFindings {
+		all = append(all, ruleLifted(r, c.Type, &added[at], pointer))
+		if len(all) == maxRuleFindings {
 			break
 		}
 	}
@@ -82,7 +84,7 @@ func ruleLifted(r *examinedRule, typ string, d *grants.Declaration, pointer stri
 
 	return finding{
 		Code: "rule-lifted", Pointer: pointer, Detail: fmt.Sprintf(format, r.Name, r.ID, way, typ),
-		Fix: "to restrict that access too, use a rule of the cluster that is bound to the type, without role",
+		Fix: "to restrict that access too, a rule of the cluster must be bound to the type, without role",
 	}
 }
 
@@ -104,7 +106,8 @@ func (e *ruleExaminer) isLifted(r *examinedRule, typ string, d *grants.Declarati
 	isOnReading := r.Type == rules.TypeRedaction || slices.Contains(actions, "read") || deniesAll
 
 	return slices.ContainsFunc(covered, func(t string) bool {
-		isWritten := d.Gives() == op.Write && (t == typ || t == objects.FileType)
+		isOnUpdates := len(actions) == 0 || slices.Contains(actions, "update")
+		isWritten := d.Gives() == op.Write && ((t == typ && isOnUpdates) || t == objects.FileType)
 
 		switch {
 		case !isOnReading && !isWritten:
@@ -117,8 +120,8 @@ func (e *ruleExaminer) isLifted(r *examinedRule, typ string, d *grants.Declarati
 	})
 }
 
-// dependsOnWay reports whether a rule applies only through scopes, other than that of a declaration, and one of these
-// may have objects of its type.
+// dependsOnWay reports whether a rule applies only through scopes, and one of them may have objects of a type. The
+// declaration's own scope does not count.
 func (e *ruleExaminer) dependsOnWay(r *examinedRule, typ string, d *grants.Declaration) bool {
 	needsRole := len(r.values("role")) > 0
 
@@ -170,14 +173,6 @@ func (e *ruleExaminer) isRepeatedOn(r *examinedRule, typ string) bool {
 		return !slices.Contains([]string{"redactions", "paths", "action", "object_type"}, m.Name)
 	}
 
-	var general []rulePath
-	for _, stored := range rules.Restricting(e.v, typ) {
-		other := newExaminedRule(e.v, stored)
-		if other.ControlsAccess() == r.ControlsAccess() && !slices.ContainsFunc(other.conditions.Members, isNarrowing) {
-			general = append(general, other.paths()...)
-		}
-	}
-
 	names := func(p rulePath) (last []string) {
 		for _, reading := range datapath.Readings(p.text) {
 			last = reading.Names()
@@ -186,7 +181,19 @@ func (e *ruleExaminer) isRepeatedOn(r *examinedRule, typ string) bool {
 		return last
 	}
 
+	var general [][]string
+	for _, stored := range rules.Restricting(e.v, typ) {
+		other := newExaminedRule(e.v, stored)
+		if other.ControlsAccess() == r.ControlsAccess() && !slices.ContainsFunc(other.conditions.Members, isNarrowing) {
+			general = append(general, slicesx.Map(other.paths(), names)...)
+		}
+	}
+
 	return !slices.ContainsFunc(r.paths(), func(p rulePath) bool {
-		return !slices.ContainsFunc(general, func(other rulePath) bool { return slices.Equal(names(other), names(p)) })
+		inner := names(p)
+
+		return !slices.ContainsFunc(general, func(outer []string) bool {
+			return len(outer) <= len(inner) && slices.Equal(outer, inner[:len(outer)])
+		})
 	})
 }

@@ -1,6 +1,8 @@
 package grants
 
 import (
+	"slices"
+
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/backfill"
 	"github.com/weir-store/weir/core/objects/change"
@@ -8,7 +10,6 @@ import (
 	"github.com/weir-store/weir/core/registry/contract"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
-	"slices"
 )
 
 // No check has seen the values from before a reference, so any user can have stored any ID. An object inherits only by
