@@ -64,13 +64,8 @@ func dependentsOf(v state.View, h *objects.Header) []dependent {
 	}
 
 	all := []dependent{fileOf(dependent{op.Object(h.ID), h})}
-	for p := range grants.Policies(v, "") {
-		state.Charge(v, state.RecordWork)
-		if d, ok := grants.Inherited(v, p.Type); !ok || d.TargetType != h.Type {
-			continue
-		}
-
-		referrer := dependent{op.NewObject(p.Type), &objects.Header{Type: p.Type, OrgID: h.OrgID}}
+	for _, typ := range grants.Inheriting(v, h.Type) {
+		referrer := dependent{op.NewObject(typ), &objects.Header{Type: typ, OrgID: h.OrgID}}
 		referrer.target.OrgID = h.OrgID
 		all = append(all, referrer, fileOf(referrer))
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/weir-store/weir/core/datapath"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/grants"
@@ -94,11 +95,11 @@ func (j *evaluator) liftsProtections(h *objects.Header, added op.Reason) bool {
 		}
 
 		onAdded := j.protectionsIn(j.writeRequest(action, ""), changed, added.ScopeID)
-		lasting := j.pathSetOf(slices.Concat(now.always, onAdded.always))
-		ways := slicesx.Map(now.ways, j.pathSetOf)
+		lasting := pathSetOf(slices.Concat(now.always, onAdded.always))
+		ways := slicesx.Map(now.ways, pathSetOf)
 
 		return slices.ContainsFunc(now.paths, func(path string) bool {
-			keys := j.enclosingKeys(path)
+			keys := enclosingKeys(path)
 			state.Charge(j.view, len(keys)*len(ways)*state.StepWork)
 			isOpen := func(protected pathSet) bool { return !protected.hasAny(keys) }
 
@@ -118,11 +119,11 @@ func (s pathSet) hasAny(keys []string) bool {
 	return slices.ContainsFunc(keys, func(key string) bool { return s[key] })
 }
 
-func (j *evaluator) pathSetOf(all []rules.Protection) pathSet {
+func pathSetOf(all []rules.Protection) pathSet {
 	set := pathSet{}
 	for _, protection := range all {
 		for _, path := range protection.Paths {
-			keys := j.enclosingKeys(path)
+			keys := enclosingKeys(path)
 			set[keys[len(keys)-1]] = true
 		}
 	}
@@ -131,14 +132,9 @@ func (j *evaluator) pathSetOf(all []rules.Protection) pathSet {
 }
 
 // enclosingKeys returns a key for the data, for each field on the way to a path, and for the path itself.
-func (j *evaluator) enclosingKeys(path string) []string {
-	var names []string
-	for _, reading := range op.Readings(j.view, path) { // filters use the last reading
-		names = reading.Names()
-	}
-
+func enclosingKeys(path string) []string {
 	keys := []string{""}
-	for i, name := range names {
+	for i, name := range datapath.NamesOf(path) {
 		keys = append(keys, keys[i]+strconv.Quote(name))
 	}
 

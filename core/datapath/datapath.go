@@ -175,6 +175,16 @@ func Of(names ...string) Path {
 // Spell returns a path below the data in the spelling of filters.
 func Spell(path Path) string { return Data + "." + Filter.Format(path) }
 
+// NamesOf returns the names in the path of a rule as a filter reads them; nil if it has no reading.
+func NamesOf(text string) []string {
+	all := Readings(text)
+	if len(all) == 0 {
+		return nil
+	}
+
+	return all[len(all)-1].Names()
+}
+
 // Readings returns the paths below the data that the path of a rule can mean: none, one or two. A guard covers all of
 // them.
 //

@@ -99,12 +99,7 @@ func cascadeRoot(v *op.View, e *Event) (*chain.Entry, bool) {
 		return nil, false
 	}
 
-	sequence, found := audit.SequenceOf(v.Now, e.Entry.ParentTraceID)
-	if !found {
-		return nil, false
-	}
-
-	return audit.EntryAt(v.Now, sequence)
+	return new(audit.Finder).Find(v.Now, e.Entry.ParentTraceID)
 }
 
 // grantedTo reports whether a grant gave the object of an event to a scope at that time.

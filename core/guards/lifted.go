@@ -94,13 +94,7 @@ func (e *ruleExaminer) isLifted(r *examinedRule, typ string, d *grants.Declarati
 		return false
 	}
 
-	covered := []string{typ, objects.FileType}
-	for p := range grants.Policies(e.v, "") {
-		if reference, ok := grants.Inherited(e.v, p.Type); ok && reference.TargetType == typ {
-			covered = append(covered, p.Type)
-		}
-	}
-
+	covered := append([]string{typ, objects.FileType}, grants.Inheriting(e.v, typ)...)
 	actions := r.values("action")
 	deniesAll := len(actions) == 0 && r.paths() == nil
 	isOnReading := r.Type == rules.TypeRedaction || slices.Contains(actions, "read") || deniesAll
@@ -173,13 +167,7 @@ func (e *ruleExaminer) isRepeatedOn(r *examinedRule, typ string) bool {
 		return !slices.Contains([]string{"redactions", "paths", "action", "object_type"}, m.Name)
 	}
 
-	names := func(p rulePath) (last []string) {
-		for _, reading := range datapath.Readings(p.text) {
-			last = reading.Names()
-		}
-
-		return last
-	}
+	names := func(p rulePath) []string { return datapath.NamesOf(p.text) }
 
 	var general [][]string
 	for _, stored := range rules.Restricting(e.v, typ) {

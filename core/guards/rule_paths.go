@@ -242,8 +242,7 @@ func (f *fields) entersList(path datapath.Path) bool {
 
 // ofNotation returns a finding for a path of an unknown field that looks like another notation.
 func ofNotation(p rulePath) []finding {
-	readings := datapath.Readings(p.text)
-	names := readings[len(readings)-1].Names()
+	names := datapath.NamesOf(p.text)
 	isIndex := func(name string) bool { return strings.Trim(name, "0123456789") == "" }
 
 	var problem string

@@ -180,30 +180,28 @@ func ofEnvironment(v *op.View, in environments.CreateInput, out environments.Env
 }
 
 func ofRollback[In any](v *op.View, in In, out temporal.Outcome) []finding {
-	return slices.Concat(
-		ofRestoredShares(v, out), ofRolledBackShares(v, out), ofRolledBackTargets(v, out), ofRestoredData(v, in, out),
-	)
+	return slices.Concat(ofRolledBackShares(v, out), ofRolledBackTargets(v, out), ofRestoredData(v, in, out))
 }
 
-// ofRestoredShares examines the shares that are active after a rollback. Only the owner of an object can restore its
-// share.
-func ofRestoredShares(v *op.View, out temporal.Outcome) []finding {
+// ofRolledBackShares returns the first finding of the shares that are active after a rollback, and of those that have
+// ended. Only the owner of an object can restore its share.
+func ofRolledBackShares(v *op.View, out temporal.Outcome) []finding {
+	var restored, ended []finding
 	for _, r := range out.Ranges {
 		if r.Entity != tenancy.EntityProjection || out.DryRun {
 			continue
 		}
 
-		p, ok := tenancy.FindProjection(v, r.TargetID)
-		if !ok || !p.Live() || state.OrZero(objects.Find(v, p.ObjectID)).OwnerID != v.Caller.ID {
-			continue
-		}
-
-		if found := ofShares(v, p.ScopeID, "", p.ObjectID); found != nil {
-			return found
+		switch p, ok := tenancy.FindProjection(v, r.TargetID); {
+		case !ok:
+		case !p.Live() && ended == nil:
+			ended = ofEndedShare(v, p.ScopeID, p.ObjectID, "")
+		case p.Live() && restored == nil && state.OrZero(objects.Find(v, p.ObjectID)).OwnerID == v.Caller.ID:
+			restored = ofShares(v, p.ScopeID, "", p.ObjectID)
 		}
 	}
 
-	return nil
+	return append(restored, ended...)
 }
 
 // ofShares returns one finding if the caller has shared some objects into a scope of an organization, and one of them

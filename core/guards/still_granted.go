@@ -7,7 +7,6 @@ import (
 	"github.com/weir-store/weir/core/objects/grants"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/temporal"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -28,23 +27,6 @@ func mayStayGranted(call op.Applied) bool {
 
 func ofUnproject(v *op.View, in tenancy.UnprojectInput, _ op.Nothing) []finding {
 	return ofEndedShare(v, in.ID, in.ObjectID, "/object_id")
-}
-
-// ofRolledBackShares examines the shares that have ended after a rollback.
-func ofRolledBackShares(v *op.View, out temporal.Outcome) []finding {
-	for _, r := range out.Ranges {
-		if r.Entity != tenancy.EntityProjection || out.DryRun {
-			continue
-		}
-
-		if p, ok := tenancy.FindProjection(v, r.TargetID); ok && !p.Live() {
-			if found := ofEndedShare(v, p.ScopeID, p.ObjectID, ""); found != nil {
-				return found
-			}
-		}
-	}
-
-	return nil
 }
 
 // ofEndedShare returns a finding if the caller reads an object that a grant still gives to a scope.

@@ -119,6 +119,18 @@ func Inherits(v state.View, typ string) bool {
 	return ok
 }
 
+// Inheriting returns the types whose reference with inherit has a target type.
+func Inheriting(v state.View, target string) (types []string) {
+	for p := range Policies(v, "") {
+		state.Charge(v, state.RecordWork)
+		if d, ok := p.named(""); ok && d.TargetType == target {
+			types = append(types, p.Type)
+		}
+	}
+
+	return types
+}
+
 func (p *Policy) named(name string) (*Declaration, bool) {
 	at := slices.IndexFunc(p.Declarations, func(d Declaration) bool { return d.Name == name })
 	if at < 0 {
