@@ -121,7 +121,7 @@ func (e *ruleExaminer) dependsOnWay(r *examinedRule, typ string, d *grants.Decla
 
 	return slices.ContainsFunc(r.targets, func(t rules.Target) bool {
 		if t.TargetType != rules.TargetScope {
-			return needsRole && !d.IsToScope() && e.hasObjects(typ, "")
+			return needsRole && !d.IsToScope() && e.mayCover(t, typ)
 		}
 
 		scope := urn.ID(t.TargetID)
@@ -134,6 +134,20 @@ func (e *ruleExaminer) dependsOnWay(r *examinedRule, typ string, d *grants.Decla
 
 		return scope != d.ScopeID && e.hasObjects(typ, scope)
 	})
+}
+
+// mayCover reports whether the caller can learn that a target other than a scope covers an object of a type, or one
+// of its files or referrers.
+func (e *ruleExaminer) mayCover(t rules.Target, typ string) bool {
+	h, ok := objects.Find(e.v, urn.ID(t.TargetID))
+	if t.TargetType != rules.TargetObject || !ok || !e.v.Decide("read", op.Read, op.Object(h.ID)).Allowed {
+		return e.hasObjects(typ, "")
+	}
+
+	own := h.Granting(e.v).Type
+	d, inherits := grants.Inherited(e.v, own)
+
+	return own == typ || (inherits && d.TargetType == typ)
 }
 
 // hasObjects caches seesObjects.
