@@ -11,7 +11,7 @@ import (
 
 // comesLast reports whether a store accepts a new opening of a type only after the other changes: a grant after its
 // scope has become public, and an inherit after the end of one that it conflicts with. It is also true for a grant that
-// would open referrers whose inherit ends.
+// would open referrers whose inherit ends, and for an inherit whose targets are about to lose readers.
 func (p *Plan) comesLast(id identity, o contract.Opening) bool {
 	for _, c := range p.changesOf(contractKind, Create, Update) {
 		if c.identity != id || hasOpening(c.from, o, c.to) {
@@ -19,7 +19,7 @@ func (p *Plan) comesLast(id identity, o contract.Opening) bool {
 		}
 
 		isSecond := func(other contract.Opening) bool { return conflict(id.name, o, id.name, other) }
-		waits := p.getsMoreReaders(o.ToScope) || p.endsInheritFrom(id.name)
+		waits := p.getsMoreReaders(o.ToScope) || p.endsInheritFrom(id.name) || p.losesReaders(o.TargetType)
 		if waits || slices.ContainsFunc(openingsOf(c.to), isSecond) {
 			return true
 		}
@@ -41,6 +41,14 @@ func (p *Plan) endsInheritFrom(typ string) bool {
 			return o.TargetType == typ && c.ends(o)
 		})
 	})
+}
+
+// losesReaders reports whether the apply ends a grant of a type, or removes a scope, which can have its objects.
+func (p *Plan) losesReaders(typ string) bool {
+	endsGrant := func(c *Change) bool { return c.Name == typ && slices.ContainsFunc(openingsOf(c.from), c.ends) }
+	removesScope := len(p.changesOf(scopeKind, Remove)) > 0
+
+	return typ != "" && (removesScope || slices.ContainsFunc(p.changesOf(contractKind, Update, Remove), endsGrant))
 }
 
 // ends reports whether a change removes an opening of a contract.

@@ -340,3 +340,38 @@ types:
 
 	w.apply(edited(t, edited(t, before, "kind: user", "kind: service"), reference, ""), prune)
 }
+
+func TestInheritWaitsUntilItsTargetHasLostReaders(t *testing.T) {
+	t.Parallel()
+
+	const (
+		scopes    = "scopes:\n  news: {public: users}\n"
+		grant     = "    grants: {all: {to_scope: news}}\n"
+		reference = "    references: [{path: data.post, type: post, inherit: true}]\n"
+		before    = "app: x\n" + scopes + "types:\n  post:\n    schema: {}\n" + grant + "  comment:\n    schema: {}\n"
+	)
+
+	for _, next := range []string{
+		edited(t, before, grant, ""),
+		edited(t, before, grant, "", scopes, ""),
+		edited(t, before, "to_scope: news", "to_scope: news, when: data.open = true"),
+	} {
+		w := newWorld(t)
+		w.apply(before, plain)
+		call(t, w.Principal("bob"), "object.create", `{"type":"post","data":{}}`)
+
+		admin := w.admin
+		w.admin = watched{admin, func(c *op.Call) error {
+			post := fmt.Sprint(call(t, admin, "contract.get", `{"type":"post"}`)["grants"])
+			comment := fmt.Sprint(call(t, admin, "contract.get", `{"type":"comment"}`)["references"])
+			if strings.Contains(comment, "inherit:true") && strings.Contains(post, "all:") && !strings.Contains(post, "open") {
+				return fmt.Errorf("the old grant and the new inherit are both in force after %s", c.Op)
+			}
+
+			return nil
+		}}
+
+		w.apply(next+reference, prune)
+		w.expectChanges(next+reference, prune)
+	}
+}
