@@ -19,16 +19,23 @@ import (
 // the tuple or the target that gave the access, and the current rules apply.
 func ReadBefore(v *op.View, object urn.ID, revision uint64, at state.Time) bool {
 	h, ok := objects.Find(v.Now, object)
-	return ok && mayBeWithdrawn(v.Now, h) && readBefore(v, h, revision, at)
+	return ok && mayBeWithdrawn(v.Now, h) && readBefore(v, h, revision, at, false)
+}
+
+// InheritedBefore is ReadBefore for only the access that the object has inherited from its target.
+func InheritedBefore(v *op.View, object urn.ID, revision uint64, at state.Time) bool {
+	h, ok := objects.Find(v.Now, object)
+
+	return ok && readBefore(v, h, revision, at, true)
 }
 
 // ReadInHome is ReadBefore for a revision at which the object was in an environment, which a promotion ends without a withdrawn share.
 func ReadInHome(v *op.View, object urn.ID, revision uint64, at state.Time) bool {
 	h, ok := objects.Find(v.Now, object)
-	return ok && readBefore(v, h, revision, at)
+	return ok && readBefore(v, h, revision, at, false)
 }
 
-func readBefore(v *op.View, h *objects.Header, revision uint64, at state.Time) bool {
+func readBefore(v *op.View, h *objects.Header, revision uint64, at state.Time, onlyInherited bool) bool {
 	object := h.ID
 	if h.IsDraft() || !inOrg(v.Now, op.Object(object), v.OrgID()) { // an ended draft stays readable while its original is
 		return false
@@ -59,7 +66,7 @@ func readBefore(v *op.View, h *objects.Header, revision uint64, at state.Time) b
 		why = importReasons(v.Now, op.Request{Principal: p.ID, Time: v.Time}, &active)
 	} else {
 		why = slices.DeleteFunc(then.Reasons, func(way op.Reason) bool {
-			return way.Level == op.None || way.ThroughID != "" || !stillHeld(v, &way, h)
+			return onlyInherited || way.Level == op.None || way.ThroughID != "" || !stillHeld(v, &way, h)
 		})
 	}
 	why = append(applyCut(why, orgCut(v.Now, h.OrgID, p.ID, v.Time), false), inherited...)

@@ -83,14 +83,16 @@ func readByData(v *op.View, e *Event) bool {
 		revisions = revisions[1:]
 	}
 
-	// The root of a cascade can have ended the inherited access.
-	if root, ok := cascadeRoot(v, e); ok && targetAt(v, e, root.Revision-1) == targetAt(v, e, e.Revision-1) {
-		revisions = append(revisions, root.Revision-1)
+	couldRead := func(revision uint64) bool { return access.ReadBefore(v, e.TargetID, revision, e.Time) }
+	if slices.ContainsFunc(revisions, couldRead) {
+		return true
 	}
 
-	return slices.ContainsFunc(revisions, func(revision uint64) bool {
-		return access.ReadBefore(v, e.TargetID, revision, e.Time)
-	})
+	// The root of a cascade can have ended the inherited access.
+	root, ok := cascadeRoot(v, e)
+
+	return ok && targetAt(v, e, root.Revision-1) == targetAt(v, e, e.Revision-1) &&
+		access.InheritedBefore(v, e.TargetID, root.Revision-1, e.Time)
 }
 
 // cascadeRoot returns the audit entry of the deletion whose cascade has deleted an inheriting object in an event.
