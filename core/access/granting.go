@@ -1,6 +1,7 @@
 package access
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/weir-store/weir/core/datapath"
@@ -101,6 +102,9 @@ func (w *granting) assumeHidden(p *grants.Policy) error {
 		}
 	}
 
+	// The first refusal must not depend on which of them the write really opens.
+	slices.SortStableFunc(w.opened, func(a, b grants.Opened) int { return cmp.Compare(a.Name, b.Name) })
+
 	return nil
 }
 
@@ -147,6 +151,10 @@ func (w *granting) check() error {
 	}
 
 	if err := w.checkDependents(); err != nil {
+		return err
+	}
+
+	if err := w.checkOwnLinks(); err != nil {
 		return err
 	}
 
@@ -214,7 +222,7 @@ func (w *granting) denied(d op.Decision, f *fault.Fault, o *grants.Opened) error
 		f = d.Fault(op.None)
 	}
 
-	if !o.Inherits() {
+	if !o.Inherits() && !w.testsHidden { // the name can show which condition the hidden content meets
 		f = f.With("grant", o.Name)
 	}
 
@@ -291,11 +299,11 @@ func (w *granting) masksOfAny(way op.Reason) []*redaction.Mask {
 // maskOfColleague returns the mask of a user that has the caller's roles. It stands for an ID that does not count, so
 // that the caller gets the same answer as for an ordinary one that does.
 func (w *granting) maskOfColleague() *redaction.Mask {
-	org := w.change.After.OrgID
-	caller := &evaluator{view: w.tx, at: w.tx.Time(), principal: &identity.Principal{ID: w.tx.Caller.ID}}
-
 	m := w.masker(&identity.Principal{ID: op.AnyUser, Kind: identity.KindUser})
-	m.knownRoles = map[urn.ID][]string{org: caller.distinctRoles(org)}
+	if org := w.change.After.OrgID; org != "" {
+		caller := &evaluator{view: w.tx, at: w.tx.Time(), principal: &identity.Principal{ID: w.tx.Caller.ID}}
+		m.knownRoles = map[urn.ID][]string{org: caller.distinctRoles(org)}
+	}
 
 	return m.mask(w.change.After, []op.Reason{{}})
 }

@@ -37,7 +37,7 @@ func (w *granting) checkOwnWrites() error {
 			added.ScopeID = o.IDs[0]
 		}
 
-		if j == nil || o.Gives() != op.Write || slices.Contains(compared, added.ScopeID) || !w.letsCallerWrite(o) {
+		if j == nil || o.Gives() != op.Write || slices.Contains(compared, added.ScopeID) || !w.givesCaller(o, op.Write) {
 			continue
 		}
 
@@ -50,13 +50,14 @@ func (w *granting) checkOwnWrites() error {
 	return nil
 }
 
-// letsCallerWrite reports whether the caller is a new writer. If that depends on hidden content, it counts as one.
-func (w *granting) letsCallerWrite(o *grants.Opened) bool {
+// givesCaller reports whether the caller is among the new receivers, with a role that allows a level. If that depends
+// on hidden content, it counts as one.
+func (w *granting) givesCaller(o *grants.Opened, level op.Level) bool {
 	subject := tenancy.SubjectOf(w.tx, w.tx.Caller.ID)
 	if o.IsToScope() {
 		held := effective(w.tx, subject.Held(w.tx, o.IDs[0]), w.tx.Time())
 
-		return slices.ContainsFunc(held, func(m tenancy.Holding) bool { return m.Role.Cap() >= op.Write })
+		return slices.ContainsFunc(held, func(m tenancy.Holding) bool { return m.Role.Cap() >= level })
 	}
 
 	return slices.Contains(w.assumed, o.Name) || slices.ContainsFunc(o.IDs, func(id urn.ID) bool {

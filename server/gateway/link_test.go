@@ -81,6 +81,21 @@ func TestRulesAgainstSharingShortenDownloadLinks(t *testing.T) {
 	testkit.EqualText(t, lasts(s.ownerToken, week), "168h0m0s")
 }
 
+func TestGrantDoesNotLengthenDownloadLinks(t *testing.T) {
+	s := newLinkStore(t)
+	s.must(s.call(s.Root, "cluster.configure", `{"trust_all_users":true}`))
+	s.must(s.call(s.Root, "principal.permit", `{"id":"root","permission":"data.read"}`))
+	s.must(s.call(s.Root, "contract.set", `{"type":"note","schema":{},"grants":{"reader":{"to":"data.reader"}}}`))
+	s.deny("share_create", "scope", s.scope)
+
+	editor := s.must(s.call(s.token, "principal.me", `{}`))["id"]
+	s.must(s.call(s.token, "object.patch", `{"id":%q,"patch":{"reader":%q}}`, s.note, editor))
+
+	link := s.must(s.call(s.token, "file.link", `{"id":%q,"key":"plan.txt"}`, s.note))
+	until, _ := state.ParseTime(link["expires_at"].(string))
+	testkit.EqualText(t, time.UnixMicro(int64(until)).Sub(s.Clock.Now()).Round(time.Minute), "5m0s")
+}
+
 func TestRulesRefuseAndEndLinks(t *testing.T) {
 	s := newLinkStore(t)
 	download := s.link("plan.txt", "")

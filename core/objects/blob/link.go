@@ -159,7 +159,20 @@ func mayLinkUpload(v *op.View, parent urn.ID) error {
 // deniesSharing reports whether a rule denies the caller a way of sharing a file or its parent. It asks with the read level, so that
 // the rule also counts for a caller whose level would not allow sharing.
 func deniesSharing(v *op.View, file urn.ID) bool {
-	return slices.ContainsFunc(sharingActions, func(action string) bool { return v.Decide(action, op.Read, op.Object(file)).DeniedBy != "" })
+	return slices.ContainsFunc(sharingActions, func(action string) bool {
+		d := v.Decide(action, op.Read, op.Object(file))
+
+		return d.DeniedBy != "" || escapesByData(d.Reasons)
+	})
+}
+
+// escapesByData reports whether a rule has closed a way, and only ways that the data give are left. The caller may have
+// written these data.
+func escapesByData(ways []op.Reason) bool {
+	isClosed := func(way op.Reason) bool { return way.DeniedBy != "" }
+	isOther := func(way op.Reason) bool { return way.Level != op.None && way.Grant == "" && way.ThroughID == "" }
+
+	return slices.ContainsFunc(ways, isClosed) && !slices.ContainsFunc(ways, isOther)
 }
 
 // LinkTarget returns the parent and the key in the input of Get or Put. It returns false for calls that no link allows.
