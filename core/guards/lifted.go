@@ -84,7 +84,7 @@ func ruleLifted(r *examinedRule, typ string, d *grants.Declaration, pointer stri
 
 	return finding{
 		Code: "rule-lifted", Pointer: pointer, Detail: fmt.Sprintf(format, r.Name, r.ID, way, typ),
-		Fix: "to restrict that access too, a rule of the cluster must be bound to the type, without role",
+		Fix: "to restrict that access too, a rule of the cluster must be bound to the type, without role or scope_id",
 	}
 }
 
@@ -95,44 +95,81 @@ func (e *ruleExaminer) isLifted(r *examinedRule, typ string, d *grants.Declarati
 	}
 
 	covered := append([]string{typ, objects.FileType}, grants.Inheriting(e.v, typ)...)
-	actions := r.values("action")
-	deniesAll := len(actions) == 0 && r.paths() == nil
-	isOnReading := r.Type == rules.TypeRedaction || slices.Contains(actions, "read") || deniesAll
 
 	return slices.ContainsFunc(covered, func(t string) bool {
-		isOnUpdates := len(actions) == 0 || slices.Contains(actions, "update")
-		isWritten := d.Gives() == op.Write && ((t == typ && isOnUpdates) || t == objects.FileType)
-
-		switch {
-		case !isOnReading && !isWritten:
-			return false
-		case r.paths() == nil: // a denial for the object itself only closes the scope
-			return t != typ && slices.Contains(e.typesOf(r), t)
+		isWritten := d.Gives() == op.Write && (t == typ || t == objects.FileType)
+		if r.paths() == nil {
+			return e.liftsDenial(r, t, t != typ, isWritten)
 		}
 
-		return e.hasPathsIn(r, t) && !e.isRepeatedOn(r, t)
+		isOnUpdates := len(r.values("action")) == 0 || r.namesAction("update") || t == objects.FileType
+		isOnReading := r.Type == rules.TypeRedaction || r.namesAction("read")
+
+		return (isOnReading || (isWritten && isOnUpdates)) && e.hasPathsIn(r, t) && !e.isRepeatedOn(r, t)
 	})
+}
+
+// liftsDenial is isLifted for a rule without paths, and one type. The types of files and referrers are dependents. A
+// denial to read or update the object itself only closes the scope, so it does not count.
+func (e *ruleExaminer) liftsDenial(r *examinedRule, typ string, isDependent, isWritten bool) bool {
+	types := e.typesOf(r)
+	isNamed := slices.Contains(types, typ)
+
+	switch {
+	case !isNamed && !slices.Contains(types, ""):
+		return false
+	case r.namesAction("file_link"):
+		return true
+	case !isDependent:
+		return isWritten && r.namesAction("rollback")
+	case isWritten && r.namesAction("create", "delete"):
+		return true
+	}
+
+	return isNamed && (isWritten || len(r.values("action")) == 0 || r.namesAction("read"))
+}
+
+// namesAction reports whether the condition action has one of some actions.
+func (r *examinedRule) namesAction(actions ...string) bool {
+	return slices.ContainsFunc(r.values("action"), func(named string) bool { return slices.Contains(actions, named) })
 }
 
 // dependsOnWay reports whether a rule applies only through scopes, and one of them may have objects of a type. The
 // declaration's own scope does not count.
 func (e *ruleExaminer) dependsOnWay(r *examinedRule, typ string, d *grants.Declaration) bool {
 	needsRole := len(r.values("role")) > 0
+	isLeft := func(id string) bool {
+		scope, exists := tenancy.Find(e.v, urn.ID(id))
+		switch {
+		case !exists || scope.ID == d.ScopeID:
+			return false
+		case scope.Kind == tenancy.KindOrg && (r.Reach != "" || (d.IsToScope() && d.ScopeID == "")):
+			return false
+		}
+
+		return e.hasObjects(typ, scope.ID)
+	}
+
+	if scopes := r.values("scope_id"); len(scopes) > 0 {
+		return len(r.targets) > 0 && slices.ContainsFunc(scopes, isLeft)
+	}
 
 	return slices.ContainsFunc(r.targets, func(t rules.Target) bool {
 		if t.TargetType != rules.TargetScope {
 			return needsRole && !d.IsToScope() && e.mayCover(t, typ)
 		}
 
-		scope := urn.ID(t.TargetID)
 		switch p := r.Placement(e.v, t); p.ScopeKind {
 		case tenancy.KindOrg:
-			return needsRole && !p.WholeOrg && !d.IsToScope() && e.hasObjects(typ, scope)
+			// Without a role, its paths and its denials of create hold on each way to the objects of the organization.
+			isOnAllWays := !needsRole && (r.paths() != nil || slices.Equal(r.values("action"), []string{"create"}))
+
+			return !isOnAllWays && !p.WholeOrg && !d.IsToScope() && isLeft(t.TargetID)
 		case tenancy.KindEnvironment:
 			return false
 		}
 
-		return scope != d.ScopeID && e.hasObjects(typ, scope)
+		return isLeft(t.TargetID)
 	})
 }
 
@@ -177,8 +214,9 @@ func (e *ruleExaminer) hasPathsIn(r *examinedRule, typ string) bool {
 
 // isRepeatedOn reports whether the rules that are bound to a type hide or protect each path of a rule for all callers.
 func (e *ruleExaminer) isRepeatedOn(r *examinedRule, typ string) bool {
-	isNarrowing := func(m canon.Member) bool {
-		return !slices.Contains([]string{"redactions", "paths", "action", "object_type"}, m.Name)
+	actions := r.values("action")
+	if r.ControlsAccess() && typ != objects.FileType {
+		actions = []string{"update"} // a grant allows no creation
 	}
 
 	names := func(p rulePath) []string { return datapath.NamesOf(p.text) }
@@ -186,7 +224,7 @@ func (e *ruleExaminer) isRepeatedOn(r *examinedRule, typ string) bool {
 	var general [][]string
 	for _, stored := range rules.Restricting(e.v, typ) {
 		other := newExaminedRule(e.v, stored)
-		if other.ControlsAccess() == r.ControlsAccess() && !slices.ContainsFunc(other.conditions.Members, isNarrowing) {
+		if other.ControlsAccess() == r.ControlsAccess() && other.isGeneral(typ, actions) {
 			general = append(general, slicesx.Map(other.paths(), names)...)
 		}
 	}
@@ -197,5 +235,23 @@ func (e *ruleExaminer) isRepeatedOn(r *examinedRule, typ string) bool {
 		return !slices.ContainsFunc(general, func(outer []string) bool {
 			return len(outer) <= len(inner) && slices.Equal(outer, inner[:len(outer)])
 		})
+	})
+}
+
+// isGeneral reports whether the conditions of a rule match each caller, for a type and some actions, or all if empty.
+func (r *examinedRule) isGeneral(typ string, actions []string) bool {
+	isOmitted := func(action string) bool { return !r.namesAction(action) }
+
+	return !slices.ContainsFunc(r.conditions.Members, func(m canon.Member) bool {
+		switch m.Name {
+		case "redactions", "paths":
+			return false
+		case "object_type":
+			return !slices.Contains(r.values(m.Name), typ)
+		case "action":
+			return len(actions) == 0 || slices.ContainsFunc(actions, isOmitted)
+		}
+
+		return true
 	})
 }
