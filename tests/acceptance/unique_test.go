@@ -75,6 +75,13 @@ func TestUniqueFields(t *testing.T) {
 
 	s.weir(t, "keyring", "rotate", "--without-backup-keys", "--yes")
 	taken("earlier0")
+
+	// A backup from the middle of the rotation would need a key that the keyring is about to drop.
+	settle(t, func() string {
+		return difference(root.must(t, "GET", "/v1/cluster/keys", nil), object{"state": "idle"})
+	})
+
+	taken("earlier1")
 	place := s.backup(t)
 	s.restore(t, place)
 	taken("earlier2999")
