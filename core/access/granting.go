@@ -154,11 +154,7 @@ func (w *granting) check() error {
 		return err
 	}
 
-	if err := w.checkOwnLinks(); err != nil {
-		return err
-	}
-
-	return w.checkOwnWrites()
+	return w.checkOwnAccess()
 }
 
 // checkScope applies the rules of a scope that gets the object, and for the scope of a model its other guards.

@@ -83,10 +83,8 @@ func (w *granting) liftingRules(m *masker, r *op.Request, h *objects.Header, way
 	}
 
 	for i, o := range w.opened {
-		added := []op.Reason{{Level: op.Read, ThroughID: w.change.After.ID}}
-		if o.IsToScope() {
-			added[0].ScopeID = o.IDs[0]
-		}
+		added := []op.Reason{openedWay(&o, op.Read)}
+		added[0].ThroughID = w.change.After.ID
 
 		reads := m.applyRules(r, slices.Clone(added)).Allowed
 		if reads && (!own.Allowed || showsMore(added)) {

@@ -5,7 +5,6 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/rules"
 	"github.com/weir-store/weir/core/state"
 )
 
@@ -14,20 +13,10 @@ var liftsLinkRule = fault.Reason("grant-lifts-link-rule", "the change would give
 
 // checkOwnLinks returns an error if a new way would let the caller create a file link that a rule denies it now. A link
 // needs only read, so each grant counts, and so does a target, which the caller reads.
-func (w *granting) checkOwnLinks() error {
-	if w.change.Before == nil || w.tx.Caller.AllData || !rules.AnyDenies(w.tx) {
-		return nil
-	}
-
-	j := callerEvaluator(w.tx.View())
+func (w *granting) checkOwnLinks(j *evaluator) error {
 	for i := range w.opened {
 		o := &w.opened[i]
-		added := op.Reason{Level: op.Read}
-		if o.IsToScope() {
-			added.ScopeID = o.IDs[0]
-		}
-
-		if j != nil && (o.Inherits() || w.givesCaller(o, op.Read)) && w.liftsLinkDenial(j, added) {
+		if (o.Inherits() || w.givesCaller(o, op.Read)) && w.liftsLinkDenial(j, openedWay(o, op.Read)) {
 			return w.denied(op.Decision{}, fault.New(fault.PermissionDenied, "%s", liftsLinkRule), o)
 		}
 	}
@@ -47,6 +36,6 @@ func (w *granting) liftsLinkDenial(j *evaluator, added op.Reason) bool {
 		state.Charge(w.tx, decisionWork)
 		r.Target = d.target
 
-		return j.applyRules(&r, slices.Clone(ways)).DeniedBy != "" && j.applyRules(&r, []op.Reason{added}).Allowed
+		return j.escapesDenial(&r, ways, added)
 	})
 }

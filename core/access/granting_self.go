@@ -22,22 +22,46 @@ import (
 var liftsOwnRule = fault.Reason("grant-lifts-rule", "the change would give you write access without a rule that "+
 	"restricts your changes of the object or its files; ask a principal that the rule does not cover")
 
-// checkOwnWrites returns an error if a new way would let the caller make a change that a rule denies it now.
-func (w *granting) checkOwnWrites() error {
+// checkOwnAccess returns an error if a new way would free the caller from a rule that binds it now.
+func (w *granting) checkOwnAccess() error {
 	if w.change.Before == nil || w.tx.Caller.AllData || !rules.AnyDenies(w.tx) {
 		return nil
 	}
 
 	j := callerEvaluator(w.tx.View())
+	if j == nil {
+		return nil
+	}
+
+	if err := w.checkOwnLinks(j); err != nil {
+		return err
+	}
+
+	return w.checkOwnWrites(j)
+}
+
+// openedWay returns the way of access that an opened declaration adds, as rules see it.
+func openedWay(o *grants.Opened, level op.Level) op.Reason {
+	way := op.Reason{Level: level}
+	if o.IsToScope() {
+		way.ScopeID = o.IDs[0]
+	}
+
+	return way
+}
+
+// escapesDenial reports whether a rule denies a request on each present way, but not on a new one.
+func (j *evaluator) escapesDenial(r *op.Request, ways []op.Reason, added op.Reason) bool {
+	return j.applyRules(r, slices.Clone(ways)).DeniedBy != "" && j.applyRules(r, []op.Reason{added}).Allowed
+}
+
+// checkOwnWrites returns an error if a new way would let the caller make a change that a rule denies it now.
+func (w *granting) checkOwnWrites(j *evaluator) error {
 	var compared []urn.ID
 	for i := range w.opened {
 		o := &w.opened[i]
-		added := op.Reason{Level: op.Write}
-		if o.IsToScope() {
-			added.ScopeID = o.IDs[0]
-		}
-
-		if j == nil || o.Gives() != op.Write || slices.Contains(compared, added.ScopeID) || !w.givesCaller(o, op.Write) {
+		added := openedWay(o, op.Write)
+		if o.Gives() != op.Write || slices.Contains(compared, added.ScopeID) || !w.givesCaller(o, op.Write) {
 			continue
 		}
 
@@ -83,7 +107,7 @@ func (j *evaluator) liftsDenial(h *objects.Header, added op.Reason) bool {
 		r := j.writeRequest(action, h.ID)
 		r.Target.File = action != "rollback"
 
-		return j.applyRules(&r, slices.Clone(ways)).DeniedBy != "" && j.applyRules(&r, []op.Reason{added}).Allowed
+		return j.escapesDenial(&r, ways, added)
 	})
 }
 
