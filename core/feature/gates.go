@@ -487,6 +487,9 @@ const (
 	// AcceptedOwners counts only owners who have accepted for the protection of the last owner. At earlier levels, an
 	// owner who has only been offered the role counts too.
 	AcceptedOwners Gate = 13
+	// AgentPolicies adds the setting agents of organizations, whose owners can list and end the agents in them. At earlier
+	// levels, only its user limits an agent.
+	AgentPolicies Gate = 13
 	// AllData adds the permissions data.read and data.write, and the input all_data. At earlier levels, they are
 	// refused.
 	AllData Gate = 13
@@ -497,6 +500,15 @@ const (
 	ContractDefaults Gate = 13
 	// DataRules adds the condition when and the field message to rules. At earlier levels, they are refused.
 	DataRules Gate = 13
+	// DraftUpdates lets a draft follow its original, keep its conditions, and be merged by a caller with hidden paths. At
+	// earlier levels, a draft keeps the version that it started from.
+	DraftUpdates Gate = 13
+	// EventEffects lets webhooks and notification rules select events by their effect. At earlier levels, they select
+	// only by type.
+	EventEffects Gate = 13
+	// FieldUndo adds the mode fields to rollbacks, and stores the steps of object.modify in its version. At earlier
+	// levels, a rollback restores whole objects.
+	FieldUndo Gate = 13
 	// FreezeStage refuses each command that changes a frozen organization, except declared ones. At earlier levels,
 	// only the handlers that check for it do.
 	FreezeStage Gate = 13
@@ -537,6 +549,12 @@ const (
 	// RenamedFields adds the field renamed to the contracts of the cluster. At earlier levels, a guard covers only the
 	// paths that it names.
 	RenamedFields Gate = 13
+	// ReviewedMerges lets a merge keep reasons, authors and proposed scopes, and refuses a cascade that the review has not
+	// named. At earlier levels, the reviewer owns each new object.
+	ReviewedMerges Gate = 13
+	// RollbackEffects keeps a rollback from deleting objects outside its plan, destroying content or widening public
+	// access, and lets it restore the grants that a command has ended. At earlier levels, it does none of these.
+	RollbackEffects Gate = 13
 	// RuleTargets keeps a rate limit rule from counting the command that creates and binds it. At earlier levels, a
 	// rule has no target until a later command binds it.
 	RuleTargets Gate = 13

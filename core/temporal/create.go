@@ -18,6 +18,8 @@ const (
 	Strict = "strict"
 	// Overwrite also undoes later changes.
 	Overwrite = "overwrite"
+	// Fields reverts only the paths that the selected changes have changed, as a write of the caller.
+	Fields = "fields"
 )
 
 // CreateInput selects what to roll back: the change of one audit entry, all changes of an entity
@@ -29,7 +31,7 @@ type CreateInput struct {
 	At      string `json:"at,omitempty" op:"max=64,past" doc:"the revision or time to restore"`
 	Reason  string `json:"reason,omitempty" op:"max=1024" doc:"the reason, for the history"`
 	DryRun  bool   `json:"dry_run,omitempty" doc:"report the effects without changing anything"`
-	Mode    string `json:"mode,omitempty" op:"enum=strict|overwrite" doc:"strict (default) rejects the rollback if the entity was changed later; overwrite also undoes later changes"`
+	Mode    string `json:"mode,omitempty" op:"enum=strict|overwrite|fields,below=13:strict|overwrite" doc:"strict (default) rejects the rollback if the entity was changed later; overwrite also undoes later changes; fields reverts only the changed fields, keeps all other work, and undoes each command whole"`
 	Cascade bool   `json:"cascade,omitempty" doc:"also roll back the rest of the same call or batch, and the changes that it caused, newest first"`
 	Partial bool   `json:"partial,omitempty" doc:"roll back what you are allowed to and report the rest, instead of failing as a whole"`
 
