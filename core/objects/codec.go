@@ -116,7 +116,7 @@ func (h *Header) DecodeRow(b []byte) bool {
 
 // EncodeRow implements state.RowEncoder.
 func (x *Version) EncodeRow() []byte {
-	w := state.NewMemberWriter(make([]byte, 0, 228+len(x.Reason)+len(x.SealedReason)+len(x.Body.Bytes)))
+	w := state.NewMemberWriter(make([]byte, 0, 228+len(x.Reason)+len(x.SealedReason)+len(x.Body.Bytes)+len(x.Edit)))
 	w.Text(1, string(x.ObjectID))
 	w.Uint(2, x.Number)
 	w.Time(3, x.CreatedAt)
@@ -159,6 +159,12 @@ func (x *Version) EncodeRow() []byte {
 		w.Field(13)
 		w.Encoded = append(w.Encoded, state.MustMarshal(x.Merged)...)
 	}
+	if len(x.Edit) > 0 {
+		w.Bytes(14, x.Edit)
+	}
+	if x.Copies != 0 {
+		w.Uint(15, x.Copies)
+	}
 	return w.Encoded
 }
 
@@ -191,6 +197,10 @@ func (x *Version) DecodeRow(b []byte) bool {
 			x.OriginVersion = r.Uint()
 		case 12:
 			x.SealedReason = bytes.Clone(r.Bytes())
+		case 14:
+			x.Edit = bytes.Clone(r.Bytes())
+		case 15:
+			x.Copies = r.Uint()
 		default:
 			r.Fail()
 		}
@@ -286,12 +296,15 @@ func (s *sealed) encode() ([]byte, error) {
 	if s.DataKey != nil || s.File != nil || s.Reason != nil || s.Size == 0 {
 		return state.Marshal(s)
 	}
-	w := state.NewMemberWriter(make([]byte, 0, 80+len(s.Key)+len(s.Bytes)))
+	w := state.NewMemberWriter(make([]byte, 0, 80+len(s.Key)+len(s.Bytes)+len(s.Edit)))
 	optional(&w, 1, urn.ID(s.Key))
 	w.Bytes(4, s.Commitment)
 	w.Uint(5, s.Size)
 	w.Bytes(6, s.Digest)
 	w.Bytes(7, s.Bytes)
+	if len(s.Edit) > 0 {
+		w.Bytes(9, s.Edit)
+	}
 	return w.Encoded, nil
 }
 
@@ -310,6 +323,8 @@ func (s *sealed) decode(b []byte) error {
 			s.Digest = r.Bytes()
 		case 7:
 			s.Bytes = r.Bytes()
+		case 9:
+			s.Edit = r.Bytes()
 		default:
 			r.Fail()
 		}

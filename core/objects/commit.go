@@ -35,6 +35,8 @@ type Mutation struct {
 	from *Version
 	// reason is stored in the new version and in the tombstone.
 	reason op.Text
+	// edit is the encoded edit.Record of a written version, and may be empty.
+	edit op.Text
 	// scope is the scope that a promotion shares the object into; it is only recorded.
 	scope urn.ID
 	// version is the new version and sealedReason the encrypted reason of a deletion, after seal.
@@ -135,7 +137,7 @@ func (c *Mutation) seal(tx *op.Tx) (err error) {
 			r := rehearsedIn(tx.Rehearsal)
 			r.updated = append(r.updated, c.After.ID)
 		}
-		c.version, err = c.After.newVersion(tx, c.Content, c.reason)
+		c.version, err = c.After.newEditedVersion(tx, c.Content, c.reason, c.edit)
 	case c.Effect == change.Delete:
 		var s sealed
 		s, err = c.After.seal(tx, op.Text{}, c.reason)
@@ -250,6 +252,9 @@ func (c *Mutation) storeVersion(tx *op.Tx) {
 	h, x := c.After, c.version
 	x.CreatedBy, x.OnBehalfOf = c.author(tx)
 	x.Origin, x.Merged = c.origin(), c.merged
+	if c.rollsBack() && c.from != nil && c.from.ObjectID == h.ID && feature.FieldUndo.Enabled(tx) {
+		x.Copies = c.from.Number
+	}
 	if x.Origin != OriginImport && feature.StoredBytes.Enabled(tx) {
 		h.Earlier, h.Bytes = h.Unsummed(), h.Bytes+x.Size
 	}

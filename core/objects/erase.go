@@ -103,6 +103,7 @@ func RemoveContent(tx *op.Tx, id urn.ID, after *key.Key, b *Budget, removing fun
 		*b -= Budget(len(x.Body.Bytes) >> 10)
 		removing(x)
 		x.Reason, x.SealedReason, x.Body = "", nil, Body{Alg: algSealed, KeyRef: x.Body.KeyRef, Bytes: []byte{}}
+		x.Edit = nil
 		ReplaceVersion(tx, x)
 	}) && removeEach(tx, tombstones, id, after, b, func(t *Tombstone) {
 		if t.Reason != "" || t.SealedReason != nil {

@@ -108,11 +108,30 @@ func modify(tx *op.Tx, in ModifyInput) (Object, error) {
 	}
 
 	c.Patch = &named
+	if c.edit, err = in.edit(tx, h, data, c.Content, parts); err != nil {
+		return Object{}, err
+	}
+
 	if err := commit(tx, c); err != nil {
 		return Object{}, err
 	}
 
 	return c.output(tx), nil
+}
+
+// edit returns the encoded edit.Record of the call, given the data before and after it. Only a draft keeps the condition.
+func (in *ModifyInput) edit(tx *op.Tx, h *Header, before, after op.Text, parts []op.Text) (op.Text, error) {
+	var condition op.Text
+	if h.IsDraft() || (tx.Branch() != "" && h.HomeID == "") {
+		condition = tx.TextOf([]byte(in.If))
+	}
+
+	hasSteps := len(in.Add)+len(in.Insert)+len(in.Remove) > 0
+	if text, plain := condition.Plain(); !feature.FieldUndo.Enabled(tx) || (!hasSteps && plain && len(text) == 0) {
+		return op.Text{}, nil
+	}
+
+	return editOf(before, after, condition, parts)
 }
 
 // requireRead is MayRead for a command that cannot work without the content. It returns the denial.

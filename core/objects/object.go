@@ -29,6 +29,8 @@ const (
 	OriginRestore  = "restore"
 	OriginRollback = "rollback"
 	OriginImport   = "import"
+	// OriginRebase is for the version with which a draft takes over the changes of its original.
+	OriginRebase = "rebase"
 )
 
 // Header holds the properties of an object without its content. ID and Type never change;
@@ -107,6 +109,10 @@ type Version struct {
 	SealedReason []byte `cbor:"12,keyasint,omitempty"`
 	// Merged is set if the merge of a branch has written the version.
 	Merged *MergedFrom `cbor:"13,keyasint,omitempty"`
+	// Edit is an encoded edit.Record, which is sealed if Body is. It may be empty.
+	Edit []byte `cbor:"14,keyasint,omitempty"`
+	// Copies is the earlier version whose data a rollback has written again, from feature.FieldUndo.
+	Copies uint64 `cbor:"15,keyasint,omitempty"`
 }
 
 // Body is the content of a version, separate from its properties so that it can be

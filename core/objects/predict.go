@@ -33,7 +33,7 @@ func (c *Mutation) checkDraft(tx *op.Tx) error {
 	}
 
 	if tx.Concealed {
-		if _, err := c.After.askSealed(tx, "", c.Content, c.reason); err != nil {
+		if _, err := c.After.askSealed(tx, "", c.Content, c.reason, op.Text{}); err != nil {
 			return err
 		}
 	}

@@ -127,7 +127,7 @@ func nextPlain(v state.View, s Sealing) (rows []contentRow, last key.Key, ended 
 	for r := range contentRows(v, s) {
 		plain, n := r.importKey != nil && r.importKey.Wrapped == "", 0
 		if x := r.version; x != nil {
-			plain, n = !x.Sealed(), len(x.Body.Bytes)+len(x.Reason)
+			plain, n = !x.Sealed(), len(x.Body.Bytes)+len(x.Reason)+len(x.Edit)
 		} else if t := r.tombstone; t != nil {
 			plain, n = t.Reason != "" && t.Reason != withdrawn, len(t.Reason)
 		}
@@ -167,6 +167,7 @@ func (r *contentRow) replace(tx *op.Tx, with RewrittenRow) bool {
 		state.Wired[Wiring](tx).SealingFile(tx, x, s.File)
 	}
 	x.Body = s.body()
+	x.Edit = s.Edit
 	if s.Reason != nil {
 		x.Reason, x.SealedReason = "", s.Reason
 	}
@@ -215,6 +216,7 @@ func (s *sealed) setRow(v *op.View, h *Header, k *ContentKey, r *contentRow) (er
 	if x.Reason != "" && x.Reason != created {
 		s.setReason(k, random[:nonceSize], []byte(x.Reason))
 	}
+	s.setEdit(k, v.Sealer.(keys.Wrapping).Random(nonceSize), x.Edit)
 	s.File, err = h.fileFacts(v, k, x.Body.Bytes)
 	return err
 }

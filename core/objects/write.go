@@ -30,7 +30,12 @@ func plainReason(reason op.Text) string {
 
 // newVersion returns the content and the reason of the next version of the object. It seals the texts that are hidden.
 func (h *Header) newVersion(tx *op.Tx, data, reason op.Text) (*Version, error) {
-	s, err := h.seal(tx, data, reason)
+	return h.newEditedVersion(tx, data, reason, op.Text{})
+}
+
+// newEditedVersion is newVersion with an encoded edit.Record, which must not be hidden unless the data are.
+func (h *Header) newEditedVersion(tx *op.Tx, data, reason, record op.Text) (*Version, error) {
+	s, err := h.sealEdited(tx, data, reason, record)
 	if err != nil {
 		return nil, err
 	}
@@ -38,8 +43,10 @@ func (h *Header) newVersion(tx *op.Tx, data, reason op.Text) (*Version, error) {
 	if plain, ok := data.Plain(); ok {
 		x.Size, x.Body = uint64(len(plain)), Body{Alg: algPlain, Salt: tx.Random(), Bytes: plain}
 		x.Commitment = canon.Commit(x.Body.Salt, plain)
+		x.Edit, _ = record.Plain()
 	} else {
 		x.Size, x.Commitment, x.Body = s.Size, [32]byte(s.Commitment), s.body()
+		x.Edit = s.Edit
 	}
 	return x, nil
 }
@@ -78,6 +85,7 @@ type sealed struct {
 	Digest     []byte     `cbor:"6,keyasint,omitempty"`
 	Bytes      []byte     `cbor:"7,keyasint,omitempty"`
 	File       *FileFacts `cbor:"8,keyasint,omitempty"`
+	Edit       []byte     `cbor:"9,keyasint,omitempty"`
 }
 
 func (s *sealed) body() Body {
@@ -106,7 +114,12 @@ func (s *sealed) storeKey(tx *op.Tx, h *Header) error {
 }
 
 // seal returns the texts that are hidden, encrypted under the key of the object. The first of them stores that key.
-func (h *Header) seal(tx *op.Tx, data, reason op.Text) (s sealed, err error) {
+func (h *Header) seal(tx *op.Tx, data, reason op.Text) (sealed, error) {
+	return h.sealEdited(tx, data, reason, op.Text{})
+}
+
+// sealEdited is seal with an encoded edit.Record, which it encrypts if the data are hidden.
+func (h *Header) sealEdited(tx *op.Tx, data, reason, record op.Text) (s sealed, err error) {
 	_, plainData := data.Plain()
 	if _, plain := reason.Plain(); plain && plainData {
 		return s, nil
@@ -117,7 +130,7 @@ func (h *Header) seal(tx *op.Tx, data, reason op.Text) (s sealed, err error) {
 			return s, fault.New(fault.Erased, "%s", erased)
 		}
 	}
-	answer, err := h.askSealed(tx, wrapped, data, reason)
+	answer, err := h.askSealed(tx, wrapped, data, reason, record)
 	if f, ok := fault.Of(err); ok && f.Code == fault.PermissionDenied {
 		return s, new(*f) // no longer the refusal of the rehearsal, so that it enters the log and the audit trail
 	}
@@ -135,9 +148,17 @@ func (h *Header) seal(tx *op.Tx, data, reason op.Text) (s sealed, err error) {
 }
 
 // askSealed returns an encoded sealed from the basis. wrapped is the key of the object; empty if it has none.
-func (h *Header) askSealed(tx *op.Tx, wrapped keys.Wrapped, data, reason op.Text) ([]byte, error) {
+func (h *Header) askSealed(tx *op.Tx, wrapped keys.Wrapped, data, reason, record op.Text) ([]byte, error) {
 	why := reason.Subject()
-	return tx.AskContent(data.Subject().Question("seal", string(wrapped), string(why[:])), func(r *op.Rehearsal) ([]byte, error) {
+	about := append(make([]string, 0, 4), "seal", string(wrapped), string(why[:]))
+	text, isPlain := record.Plain()
+	hasRecord := !isPlain || len(text) > 0
+	if hasRecord {
+		name := record.Subject()
+		about = append(about, string(name[:]))
+	}
+
+	return tx.AskContent(data.Subject().Question(about...), func(r *op.Rehearsal) ([]byte, error) {
 		var s sealed
 		k, err := rehearsedKey(r, wrapped)
 		if wrapped == "" {
@@ -163,6 +184,14 @@ func (h *Header) askSealed(tx *op.Tx, wrapped keys.Wrapped, data, reason op.Text
 			if s.File, err = h.fileFacts(r.View, k, text); err != nil {
 				return nil, err
 			}
+		}
+		if hasRecord && s.Commitment != nil {
+			text, err := record.Open(r)
+			if err != nil {
+				return nil, err
+			}
+			s.setEdit(k, r.View.Sealer.(keys.Wrapping).Random(nonceSize), text)
+			rehearsedIn(r).edits[[32]byte(s.Commitment)] = text
 		}
 		if _, plain := reason.Plain(); !plain {
 			text, err := reason.Open(r)
@@ -205,6 +234,8 @@ func rehearsedKey(r *op.Rehearsal, wrapped keys.Wrapped) (k *ContentKey, err err
 type rehearsed struct {
 	keys    map[keys.Wrapped][]byte
 	written map[[32]byte][]byte
+	// edits has the encoded records of these versions.
+	edits map[[32]byte][]byte
 	// updated are the stored objects to which it has tried to write content.
 	updated []urn.ID
 }
@@ -213,6 +244,7 @@ func rehearsedIn(r *op.Rehearsal) *rehearsed {
 	s := op.Kept[rehearsed](r)
 	if s.keys == nil {
 		s.keys, s.written = map[keys.Wrapped][]byte{}, map[[32]byte][]byte{}
+		s.edits = map[[32]byte][]byte{}
 	}
 	return s
 }

@@ -39,6 +39,8 @@ func (d decimal) withScale(scale int) decimal {
 	return decimal{factor.Mul(factor, d.units), scale}
 }
 
+func (d decimal) negated() decimal { return decimal{new(big.Int).Neg(d.units), d.scale} }
+
 // plus returns the sum, with the larger of the two scales.
 func (d decimal) plus(other decimal) decimal {
 	scale := max(d.scale, other.scale)

@@ -22,7 +22,7 @@ func Verify(v state.View, id urn.ID, number uint64) (problem string) {
 		return "it is purged, but one of its drafts is not"
 	case h.ErasedAt != 0 && !h.IsFile() && (hasKey || h.Lifecycle == objects.Active):
 		return "it is purged, but is active or has its content key"
-	case removed && (hasKey || x.StoredSize() > 0 || len(x.Reason)+len(x.SealedReason) > 0):
+	case removed && (hasKey || x.StoredSize() > 0 || len(x.Reason)+len(x.SealedReason)+len(x.Edit) > 0):
 		return "it is purged, but a version still has content"
 	case x.Body.Cold == nil:
 	case h.Lifecycle == objects.Active && number == h.Version:
