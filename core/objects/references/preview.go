@@ -1,6 +1,10 @@
 package references
 
 import (
+	"fmt"
+	"slices"
+	"strconv"
+
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
@@ -46,4 +50,127 @@ func (p Preview) Cascades(v *op.View, id urn.ID) (found bool) {
 		}
 	})
 	return found
+}
+
+const (
+	// appliedListing is the number of referrers that Ask examines in the log. Its rehearsal examines rehearsedSearch.
+	appliedListing = 256
+	// examinedContracts is the number of contracts of the cluster, and of an organization, that MayCascade reads.
+	examinedContracts = 256
+)
+
+// List returns the selected active objects that the deletion of an object deletes by cascade, the nearest first, and
+// whether there are more than limit. The object can be deleted already.
+//
+// It follows the referrers that Counts leaves out, but not hidden or offered ones, since their own referrers would
+// reveal them. The search ends after 100,000 referrers, and is exempt from the budget; a command should prefer Ask.
+func (p Preview) List(v *op.View, id urn.ID, limit int) (referrers []*objects.Header, more bool) {
+	found, _ := p.search(v, id, limit+1, rehearsedSearch)
+
+	return found[:min(limit, len(found))], len(found) > limit
+}
+
+// Ask is List for a command, and leaves a long search to the rehearsal, so that it does not slow the log. It then
+// misses a referrer that is set after the rehearsal. Within a command, each object must have the same Preview.
+func (p Preview) Ask(tx *op.Tx, id urn.ID, limit int) (referrers []*objects.Header, more bool, _ error) {
+	found, complete := p.search(tx.View(), id, limit+1, appliedListing)
+	if complete {
+		return found[:min(limit, len(found))], len(found) > limit, nil
+	}
+
+	question := op.Subject{}.Question("cascade", string(id), strconv.Itoa(limit))
+	answer, err := tx.Ask(question, func(*op.Rehearsal) ([]byte, error) {
+		var ids []urn.ID
+		all, _ := p.search(tx.View(), id, limit+1, rehearsedSearch)
+		for _, h := range all {
+			ids = append(ids, h.ID)
+		}
+
+		return state.MustMarshal(ids), nil
+	})
+	if err != nil {
+		return nil, false, err
+	}
+
+	var ids []urn.ID
+	if err := state.Unmarshal(answer, &ids); err != nil {
+		return nil, false, fmt.Errorf("references: decode an answer: %w", err)
+	}
+
+	for _, id := range ids[:min(limit, len(ids))] {
+		state.Charge(tx, state.RecordWork)
+		if h, ok := objects.Find(tx, id); ok && h.Lifecycle == objects.Active {
+			referrers = append(referrers, h)
+		}
+	}
+
+	return referrers, len(ids) > limit, nil
+}
+
+// search returns up to wanted referrers for List. It is incomplete if it would have to examine more than a number.
+func (p Preview) search(v *op.View, id urn.ID, wanted, examined int) (found []*objects.Header, complete bool) {
+	if !inUse(v.Now) {
+		return nil, true
+	}
+
+	root, ok := objects.Find(v.Now, id)
+	if !ok || !takesPart(root) {
+		return nil, true
+	}
+
+	reader := v.WithPublicIn(op.AnyScope).WithoutOffers()
+	reached := map[urn.ID]bool{id: true}
+	complete = true
+	state.AsExempt(v.Now, func() {
+		for targets := []*objects.Header{root}; len(targets) > 0; targets = targets[1:] {
+			state.Charge(v.Now, state.RecordWork)
+			for r := range byTarget.Under(v.Now, targets[0].ID, contract.Cascade) {
+				if examined == 0 {
+					complete = false
+					return
+				}
+
+				examined--
+				h, declared := r.binding(v.Now, targets[0], contract.Cascade)
+				if len(declared) == 0 || reached[h.ID] {
+					continue
+				}
+
+				if !p.Hidden && (!h.Accepted(v.Now, v.Time) || !isVisible(reader, h, declared)) {
+					continue
+				}
+
+				reached[h.ID] = true
+				targets = append(targets, h)
+				if p.Counts == nil || p.Counts(h) {
+					found = append(found, h)
+				}
+
+				if len(found) == wanted {
+					return
+				}
+			}
+		}
+	})
+
+	return found, complete
+}
+
+// MayCascade reports whether a contract of the cluster or of an organization, which may be empty, has a reference to a
+// type with on_delete cascade. It reads no object, so a warning of hidden referrers can depend on it.
+func MayCascade(v state.View, typ string, org urn.ID) (may bool) {
+	cascades := func(r contract.ObjectReference) bool { return r.OnDelete == contract.Cascade && r.Type == typ }
+
+	state.AsExempt(v, func() {
+		for _, org := range slices.Compact([]urn.ID{"", org}) {
+			types := contract.ActiveTypes(v, org, examinedContracts)
+			state.Charge(v, (1+len(types))*state.RecordWork)
+			may = may || len(types) == examinedContracts || slices.ContainsFunc(types, func(referring string) bool {
+				c, _ := contract.FindActive(v, referring, org)
+				return slices.ContainsFunc(c.References, cascades)
+			})
+		}
+	})
+
+	return may
 }
