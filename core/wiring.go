@@ -180,8 +180,9 @@ func objectChecks() objects.Wiring {
 		writes    = creations | change.Request.With(change.Update) | undoing
 		deletions = change.Request.With(change.Delete)
 		restores  = change.Request.With(change.Restore)
-		// removals are the deletions of files, which include an editor's undo of its upload.
-		removals  = deletions | change.Undo.With(change.Delete)
+		// endings undo a creation or a restore as the caller's own deletion.
+		endings   = change.Undo.With(change.Delete)
+		removals  = deletions | endings
 		rollbacks = change.Rollback.With(change.Update|change.Delete|change.Restore) | undoing
 		// returns make earlier content the active one, and entries bring content into an organization or out of an environment.
 		returns = restores | change.Rollback.With(change.Update|change.Restore) | change.Cascade.With(change.Restore)
@@ -208,8 +209,8 @@ func objectChecks() objects.Wiring {
 			},
 			// The access decision has applied the rules for the action of the call, which is the effect of most requests.
 			{
-				Name: "rules for the effect", Objects: creations | entries | rollbacks | moves, Files: creations | rollbacks | change.Undo.With(change.Delete), Since: since,
-				Applies: access.DeniesEffects, Run: access.CheckEffects,
+				Name: "rules for the effect", Objects: creations | entries | rollbacks | endings | moves,
+				Files: creations | rollbacks | endings, Since: since, Applies: access.DeniesEffects, Run: access.CheckEffects,
 			},
 			{Name: "require_contracts", Objects: creations, Since: since, Applies: contract.Required, Run: contract.CheckExists},
 			{Name: "permission scopes of agents", Files: deletions | restores, Since: since, Run: blob.CheckAgent},
@@ -233,11 +234,11 @@ func objectChecks() objects.Wiring {
 		},
 		BeforeStore: []objects.Check{
 			{
-				Name: "references that restrict", Objects: deletions | change.Rollback.With(change.Delete),
+				Name: "references that restrict", Objects: removals | change.Rollback.With(change.Delete),
 				Since:   feature.ObjectReferences,
 				Applies: references.InUse, Run: references.CheckDelete,
 			},
-			{Name: "hooks before object.delete", Objects: deletions, Files: removals, Run: integrations.CheckDelete},
+			{Name: "hooks before object.delete", Objects: removals, Files: removals, Run: integrations.CheckDelete},
 			{
 				Name: "hooks before object.delete with rollbacks", Objects: change.Rollback.With(change.Delete), Files: change.Rollback.With(change.Delete), Since: since,
 				Run: integrations.CheckDelete,
@@ -253,6 +254,10 @@ func objectChecks() objects.Wiring {
 			{
 				Name: "contracts, references", Objects: entries, Since: since, Unless: org.AdoptsAsOwner,
 				Applies: contract.Checks, Run: checkContracts,
+			},
+			{
+				Name: "contracts, in the mode fields", Objects: change.Rollback.With(change.Update), Since: feature.FieldUndo,
+				Unless: objects.IsUncomputed, Applies: contract.Checks, Run: checkSchemas,
 			},
 			{Name: "stores the references", Objects: returns | reentries, Since: since, Applies: contract.Applies, Run: references.Check},
 			{Name: "unique fields", Objects: writes | returns | entries | reentries, Applies: unique.Applies, Run: unique.Check},
@@ -279,13 +284,20 @@ func objectChecks() objects.Wiring {
 // checkContracts checks the renamed fields, the schemas and the references. As one check, they cost a type without
 // contracts one lookup.
 func checkContracts(tx *op.Tx, c *objects.Mutation) error {
+	if err := checkSchemas(tx, c); err != nil {
+		return err
+	}
+
+	return references.Check(tx, c)
+}
+
+// checkSchemas is checkContracts without the references.
+func checkSchemas(tx *op.Tx, c *objects.Mutation) error {
 	if err := contract.CheckRenamed(tx, c); err != nil {
 		return err
 	}
-	if err := contract.CheckWrite(tx, c); err != nil {
-		return err
-	}
-	return references.Check(tx, c)
+
+	return contract.CheckWrite(tx, c)
 }
 
 // checkGrants stores the access that the data give. A legal hold on a scope outlasts the grant to it.

@@ -159,6 +159,11 @@ func AppendString(dst []byte, s string) []byte {
 	return append(append(dst, s[start:]...), '"')
 }
 
+// SortMembers puts the members of an object into canonical order.
+func SortMembers(members []Member) {
+	slices.SortFunc(members, func(a, b Member) int { return compare(a.Name, b.Name) })
+}
+
 // compare orders UTF-8 names by their UTF-16 code units, as RFC 8785 requires. This equals the
 // order of the bytes, except that characters above U+FFFF (first byte F0 or higher) are encoded as
 // surrogates and therefore precede U+E000 to U+FFFF (first byte EE or EF).

@@ -64,7 +64,7 @@ func MergePatch(from, to Value) (patch Value, ok bool) {
 		}
 		patch.Members = append(patch.Members, Member{m.Name, change})
 	}
-	slices.SortFunc(patch.Members, func(a, b Member) int { return compare(a.Name, b.Name) })
+	SortMembers(patch.Members)
 	return patch, true
 }
 

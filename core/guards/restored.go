@@ -25,6 +25,10 @@ func mayRestoreInvalid(call op.Applied) bool {
 		return false
 	}
 
+	if mode, _ := call.Input.Get("mode"); mode.Text == temporal.Fields { // it has checked the contracts
+		return false
+	}
+
 	if op.Unmarshal(canon.Peek(call.Output, "ranges"), &ranges) != nil {
 		return true
 	}

@@ -30,7 +30,7 @@ func shareExaminers() []op.Examiner {
 		op.Examine(flow.Promote, ofPromote).If("scope_id", mayPromotePersonal),
 		op.Examine(branch.Merge, ofMerge).If("", mayExamineMerge),
 		op.Examine(environments.Create, ofEnvironment).If("object_ids", namesNoOrg),
-		op.Examine(temporal.Create, ofRollback[temporal.CreateInput]).If("", mayExamineRollback),
+		op.Examine(temporal.Create, ofRollbackCreate).If("", mayExamineRollbackCreate),
 		op.Examine(environments.Restore, ofRollback[environments.RestoreInput]).If("", mayExamineRollback),
 		op.Examine(org.Update, ofExistingShares).If("personal_objects", nil),
 	}
@@ -107,6 +107,10 @@ func mayExamineRollback(call op.Applied) bool {
 	return mayRollBackShare(call) || mayRollBackTarget(call) || mayRestoreInvalid(call)
 }
 
+func mayExamineRollbackCreate(call op.Applied) bool {
+	return temporal.MayHaveFindings(call) || mayExamineRollback(call)
+}
+
 func ofProject(v *op.View, _ tenancy.ProjectInput, out tenancy.Projection) []finding {
 	return ofShares(v, out.ScopeID, "/object_id", out.ObjectID)
 }
@@ -177,6 +181,10 @@ func ofMerge(v *op.View, in branch.MergeInput, out branch.Merged) []finding {
 
 func ofEnvironment(v *op.View, in environments.CreateInput, out environments.Environment) []finding {
 	return ofShares(v, out.ScopeID, "/object_ids", in.ObjectIDs...)
+}
+
+func ofRollbackCreate(v *op.View, in temporal.CreateInput, out temporal.Outcome) []finding {
+	return append(ofRollback(v, in, out), temporal.Findings(v, in, out)...)
 }
 
 func ofRollback[In any](v *op.View, in In, out temporal.Outcome) []finding {

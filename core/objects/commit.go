@@ -37,6 +37,8 @@ type Mutation struct {
 	reason op.Text
 	// edit is the encoded edit.Record of a written version, and may be empty.
 	edit op.Text
+	// computed reports that the data are the result of an undo by field, which the object may never have had.
+	computed bool
 	// scope is the scope that a promotion shares the object into; it is only recorded.
 	scope urn.ID
 	// version is the new version and sealedReason the encrypted reason of a deletion, after seal.
@@ -63,8 +65,15 @@ func (c *Mutation) Effects() change.Effect { return c.Effect | c.also }
 
 // Written reports whether the caller has sent the content, or a patch of it. Otherwise the object has had it before.
 func (c *Mutation) Written() bool {
+	if c.computed {
+		return c.Path == change.Undo
+	}
+
 	return c.Path == change.Request && (c.Effect == change.Create || c.Effect == change.Update)
 }
+
+// IsUncomputed is a Check.Unless for the changes that do not write the result of an undo by field.
+func IsUncomputed(_ *op.Tx, c *Mutation) bool { return !c.computed }
 
 // rollsBack reports whether the change is a step of rollback.create, or of the restore of an environment.
 func (c *Mutation) rollsBack() bool {
@@ -130,6 +139,8 @@ func mustCommit(tx *op.Tx, c *Mutation) {
 // seal builds the new version, and encrypts the texts that are hidden.
 func (c *Mutation) seal(tx *op.Tx) (err error) {
 	switch {
+	case c.computed && c.from != nil:
+		c.version = c.from
 	case c.from != nil:
 		c.version, err = c.After.copyVersion(tx, c.from, c.reason)
 	case c.Written():

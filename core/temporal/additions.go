@@ -4,6 +4,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/objects/references"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -13,6 +14,10 @@ var tooManyAdditions = fault.Reason("added-too-many", "it contains too many reco
 
 // checkAdditions returns a conflict for a step that ends its entity, if another principal has added records that would end with it.
 func (r *rollback) checkAdditions(s *step, past state.View) *fault.Fault {
+	if reason := r.lessons.kept[s.target]; reason != "" {
+		return s.conflict(reason)
+	}
+
 	if !feature.RollbackAdditions.Enabled(r.tx) || r.in.Mode == Overwrite || len(s.entries) == 0 || s.original != nil {
 		return nil
 	}
@@ -27,7 +32,8 @@ func (r *rollback) checkAdditions(s *step, past state.View) *fault.Fault {
 	}
 
 	for additions := range op.Declared[op.Additions](r.tx) {
-		if additions.Entity != s.entity.Name || !additions.Find(search, s.id) {
+		followsLater := r.in.Mode == Fields && additions.Reason == references.ReferrersOfOthers // see checkCascades
+		if additions.Entity != s.entity.Name || followsLater || !additions.Find(search, s.id) {
 			continue
 		}
 		s.tooLarge = search.Exhausted()

@@ -25,7 +25,7 @@ const (
 // CreateInput selects what to roll back: the change of one audit entry, all changes of an entity
 // since a time, or all changes of a request or an actor.
 type CreateInput struct {
-	EntryID urn.ID `json:"entry_id,omitempty" op:"id=aud" doc:"the audit entry whose change is rolled back; specify one of entry_id, target, request_id and actor_id"`
+	EntryID urn.ID `json:"entry_id,omitempty" op:"id=aud" doc:"the audit entry whose change is rolled back; specify one of entry_id, target, request_id, actor_id, and scope_id with since"`
 	Target  string `json:"target,omitempty" op:"takesid,max=512" doc:"the entity to restore to an earlier state"`
 	Entity  string `json:"entity,omitempty" op:"max=64" doc:"the type of the target, such as object or scope; derived from its ID when absent"`
 	At      string `json:"at,omitempty" op:"max=64,past" doc:"the revision or time to restore"`
@@ -37,14 +37,15 @@ type CreateInput struct {
 
 	RequestID   string     `json:"request_id,omitempty" op:"min=1,max=128,schema=2,since=7" doc:"roll back all changes of this request"`
 	ActorID     urn.ID     `json:"actor_id,omitempty" op:"id=principal,schema=2,since=7,selects" doc:"roll back all changes that this principal made since a time"`
-	Since       state.Time `json:"since,omitzero" op:"schema=2,since=7" doc:"only changes from this time on; required with actor_id"`
+	Since       state.Time `json:"since,omitzero" op:"schema=2,since=7" doc:"only changes from this time on; required with actor_id, and with scope_id alone"`
 	Until       state.Time `json:"until,omitzero" op:"schema=2,since=7" doc:"only changes up to this time"`
-	ScopeID     urn.ID     `json:"scope_id,omitempty" op:"id=scp|org,schema=2,since=7" doc:"only changes of this scope and of the objects shared into it; for an organization, also of its scopes and objects"`
+	ScopeID     urn.ID     `json:"scope_id,omitempty" op:"id=scp|org,schema=2,since=7" doc:"only changes of this scope and of the objects shared into it; for an organization, also of its scopes and objects; without request_id and actor_id, all changes of these objects"`
 	Cursor      string     `json:"cursor,omitempty" op:"max=64,schema=2,since=7" doc:"continue with the next changes: next_cursor of the previous response"`
 	ContentOnly bool       `json:"content_only,omitempty" op:"schema=2,since=7,on" doc:"restore only the content of objects: owners, access rights and settings stay, unless the entry or target is one of them; the command line sets it by default"`
 	Ranges      []Range    `json:"ranges,omitzero" op:"max=500,schema=2,since=7" doc:"the ranges of a dry run; the request fails if it would roll back anything else, or if a target has changed since"`
 	Selected    *Selection `json:"selected,omitempty" op:"prepared,schema=2,since=7" doc:"the audit entries of the request or actor"`
 	OwnChanges  []uint64   `json:"own_changes,omitempty" op:"prepared,schema=3,since=12" doc:"the sequence numbers of all changes that the caller made in the request"`
+	Split       bool       `json:"split,omitempty" op:"schema=4,since=13" doc:"in the mode fields, allow to undo a part of a command, such as one side of a transfer in a batch"`
 	AllData     bool       `json:"all_data,omitempty" op:"schema=4,since=13" doc:"undo changes that were made with all_data, in the objects of any owner; requires the permission data.write"`
 }
 
@@ -64,6 +65,7 @@ type Outcome struct {
 	Ranges           []Range       `json:"ranges" doc:"the ranges of the audit trail whose changes to an entity are no longer in effect"`
 	Reasons          []Reason      `json:"reasons,omitempty" doc:"why entries were skipped or denied"`
 	Rights           []RightChange `json:"rights,omitzero" doc:"in a dry run, every owner, access right and setting that would change"`
+	Cascades         []urn.ID      `json:"cascades,omitempty" doc:"the objects that you can read, and that a deletion by this rollback deletes too; at most 1,000"`
 	HasMore          bool          `json:"has_more,omitempty" doc:"whether changes of the request or actor are left; repeat the request with next_cursor"`
 	NextCursor       string        `json:"next_cursor,omitempty" doc:"cursor for the next changes"`
 	Remaining        uint64        `json:"remaining,omitempty" doc:"the number of changes that are left; at most 10,000 are counted"`
@@ -115,6 +117,8 @@ var Create = op.NewCommand(Rollbacks, op.Spec[CreateInput, Outcome]{
 		"Rules that deny the action rollback apply, and so do those that deny its effect, such as update or delete. To undo a rollback, roll back its own audit entry. " +
 		"The rollback of a deletion by its request, by its actor or with cascade also restores the referrers that were deleted with the object. " +
 		"One rollback of its request undoes the merge of a branch, also with content_only, and opens its drafts again. " +
+		"The mode fields reverts only the fields that were changed, and add, insert and remove by their inverse. It is an ordinary write, " +
+		"so it needs the rights for the reverse change, and it undoes each command whole or not at all. " +
 		"Changes of a request or an actor are rolled back newest first, at most 500 entities per request; the response contains a cursor for the rest.",
 	Route:  "POST /v1/rollbacks",
 	Access: op.Anyone("rollback").InBranches(op.OwnObjects),
@@ -143,9 +147,11 @@ var Create = op.NewCommand(Rollbacks, op.Spec[CreateInput, Outcome]{
 	return execute(tx, request{CreateInput: in})
 })
 
+const oneSelection = "specify either entry_id, or target and at, or request_id, or actor_id and since, or scope_id and since"
+
 func (in *CreateInput) validate() *fault.Fault {
 	named := 0
-	for _, given := range [...]bool{in.EntryID != "", in.Target != "", in.RequestID != "", in.ActorID != ""} {
+	for _, given := range [...]bool{in.EntryID != "", in.Target != "", in.RequestID != "", in.ActorID != "", in.selectsScope()} {
 		if given {
 			named++
 		}
@@ -155,7 +161,7 @@ func (in *CreateInput) validate() *fault.Fault {
 	var detail string
 	switch {
 	case named != 1:
-		detail = "specify either entry_id, or target and at, or request_id, or actor_id and since"
+		detail = oneSelection
 	case (in.Target == "") != (in.At == ""):
 		detail = "target and at must be specified together"
 	case in.Target == "" && in.Entity != "":
@@ -168,7 +174,10 @@ func (in *CreateInput) validate() *fault.Fault {
 		member, detail = "since", "actor_id requires since, the time from which changes are rolled back"
 	case !in.selects() && (in.Since != 0 || in.Until != 0 || in.ScopeID != "" || in.Cursor != ""):
 		member, detail = "request_id", "since, until, scope_id and cursor require request_id or actor_id"
-	case in.AllData && in.Target != "":
+	case in.Split && in.Mode != Fields:
+		member = "split"
+		detail = "split requires the mode fields; the other modes always allow parts"
+	case in.AllData && (in.Target != "" || in.selectsScope()):
 		member = "all_data"
 		detail = "all_data requires entry_id, request_id or actor_id"
 	case in.Until != 0 && in.Until < in.Since:

@@ -111,7 +111,12 @@ type merges struct {
 
 // isFollower reports whether an entry is a follower that the caller has not named alone.
 func (r *rollback) isFollower(e *chain.Entry) bool {
-	return partOf(e) == follower && r.in.restores == 0 && (r.in.selects() || r.in.Cascade)
+	return partOf(e) == follower && r.in.restores == 0 && r.takesCommands()
+}
+
+// takesCommands reports whether the call selects all entries of a command, and not a single one.
+func (r *rollback) takesCommands() bool {
+	return r.in.selects() || r.in.Cascade || (r.in.Mode == Fields && !r.in.Split)
 }
 
 // undoes reports whether one of the entries of a step has a part.

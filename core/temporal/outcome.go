@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -31,6 +32,11 @@ func (r *rollback) recordStep(s *step) *reversal {
 		From: r.sizeAt(s.base), Base: s.base, By: r.tx.Caller.ID, ByActor: r.tx.Delegate(), At: r.tx.Time(), Reason: r.in.Reason, KeptOwner: s.keptOwner,
 	}
 
+	if s.keepsLater {
+		row.Entries = slicesx.Map(s.entries, func(e *chain.Entry) uint64 { return e.Sequence })
+	}
+
+	row.KeptHidden = s.keptHidden
 	facts := []fault.Member{{Name: "from_sequence", Value: row.From}, {Name: "to_sequence", Value: row.Sequence - 1}}
 	if n := len(s.entries); n > 0 {
 		oldest := s.entries[n-1]
@@ -55,6 +61,10 @@ func (r *rollback) recordStep(s *step) *reversal {
 		facts = append(facts, fault.Member{Name: factActor, Value: string(r.in.ActorID)})
 	}
 
+	if r.in.selectsScope() {
+		facts = append(facts, fault.Member{Name: factPeriod, Value: r.in.period()})
+	}
+
 	if s.after.OrgID != "" {
 		facts = append(facts, fault.Member{Name: "org_id", Value: string(s.after.OrgID)})
 	}
@@ -68,6 +78,7 @@ func (r *rollback) recordStep(s *step) *reversal {
 	}
 
 	facts = append(facts, s.mergeFacts()...)
+	facts = append(facts, s.groupFacts()...)
 	row.TraceID = r.tx.RecordWithID(op.Record{
 		Action: "rollback", Entity: s.entity.Name, TargetType: s.after.Type, TargetID: s.id,
 		ScopeID: s.after.ScopeID, Before: s.before.AuditValue(), After: s.after.AuditValue(), Metadata: facts, ByCluster: s.isReferrer,
@@ -97,7 +108,7 @@ func (r *rollback) outcome() Outcome {
 	o := Outcome{
 		DryRun: r.in.DryRun, Success: len(r.denied) == 0 || len(r.rolledBack)+len(r.skipped) > 0 && r.in.Partial,
 		EntryCount: uint64(len(r.rolledBack) + len(r.skipped) + len(r.denied)), Ranges: append([]Range{}, r.ranges...), Reasons: r.reasons,
-		Warnings: r.warnings,
+		Warnings: r.warnings, Cascades: r.cascaded,
 	}
 	if s := r.in.Selected; s != nil {
 		o.NextCursor, o.HasMore, o.Remaining = s.NextCursor, s.NextCursor != "", s.Remaining

@@ -35,6 +35,9 @@ func (r *rollback) planRestore() error {
 	if err != nil {
 		return err
 	}
+	if t.entity.Name == op.EntityScope && feature.FieldUndo.Enabled(r.tx) {
+		r.warnings = append(r.warnings, objectsStay)
+	}
 	base, f := parseRevision(r.view, r.in.At, "/at", state.ParseLoggedTime)
 	if f != nil {
 		return f
@@ -92,6 +95,13 @@ func (r *rollback) planEntries() error {
 			if len(all) > maxLooked {
 				return r.tooManyEntries(maxLooked)
 			}
+		}
+	}
+
+	if r.in.Mode == Fields {
+		var f *fault.Fault
+		if all, f = r.withRestOfCommand(all, sequence); f != nil {
+			return f
 		}
 	}
 
@@ -182,7 +192,7 @@ func (r *rollback) planEntry(sequence uint64) error {
 	var visible bool
 	state.ChargeIfVisible(r.tx, func() bool {
 		state.Charge(r.tx, entryWork)
-		visible = r.visible(e) || declared && t.maySelect(r.view, r.contentOnly || partOf(e) != "")
+		visible = r.sees(e)
 		return visible
 	})
 
@@ -194,6 +204,10 @@ func (r *rollback) planEntry(sequence uint64) error {
 			return op.DeniedAsNotFound("rollback", op.Target{Entity: e.Entity, ID: e.TargetID}, op.Decision{})
 		}
 		return op.DeniedAsNotFound("rollback", op.Target{Entity: audit.EntityAudit, ID: e.ID}, op.Decision{})
+	}
+
+	if r.in.Mode == Fields {
+		return r.addToCommand(t, e, declared)
 	}
 
 	if change, why := r.irreversible(e, declared); why != nil {
@@ -213,8 +227,8 @@ func (r *rollback) planEntry(sequence uint64) error {
 		return r.deny(err, e)
 	}
 
-	if r.contentOnly && partOf(e) == "" && (!t.holdsContent() || changesHolder(e.Action)) {
-		r.skip("it changed access rights or settings, which content_only keeps", e)
+	if r.keepsEntry(t, e) {
+		r.skip(keptByContentOnly, e)
 		return nil
 	}
 
@@ -238,6 +252,13 @@ func (r *rollback) planEntry(sequence uint64) error {
 	return r.addToStep(t.rollbackTarget(r.tx), e)
 }
 
+const keptByContentOnly = "it changed access rights or settings, which content_only keeps"
+
+// keepsEntry reports whether content_only leaves a change in effect.
+func (r *rollback) keepsEntry(t target, e *chain.Entry) bool {
+	return r.contentOnly && partOf(e) == "" && (t.entity == nil || !t.holdsContent() || changesHolder(e.Action))
+}
+
 // addToStep adds an entry to the step of its entity, unless it was rolled back already.
 func (r *rollback) addToStep(t target, e *chain.Entry) error {
 	r.edits.results[e.Sequence] = nil
@@ -248,7 +269,7 @@ func (r *rollback) addToStep(t target, e *chain.Entry) error {
 	}
 
 	if by != nil {
-		r.skip(RolledBackBy+string(by.TraceID), e)
+		r.skipUndone(e, by)
 		return nil
 	}
 
@@ -256,14 +277,38 @@ func (r *rollback) addToStep(t target, e *chain.Entry) error {
 		back.undo(e.Sequence)
 	}
 
+	if r.byID[t] == nil && !r.isFollower(e) && len(r.steps) == maxEntries {
+		return r.tooManyEntries(maxEntries)
+	}
+
+	r.addEntry(t, e)
+
+	return nil
+}
+
+// skipUndone lists an entry that an earlier rollback has undone.
+func (r *rollback) skipUndone(e *chain.Entry, by *reversal) {
+	r.skip(RolledBackBy+string(by.TraceID), e)
+	if by.KeptHidden {
+		r.warn(hiddenWereKept)
+	}
+}
+
+// warn adds a warning, unless the outcome has it.
+func (r *rollback) warn(warning string) {
+	if !slices.Contains(r.warnings, warning) {
+		r.warnings = append(r.warnings, warning)
+	}
+}
+
+// addEntry adds an entry that is in effect to the step of its entity, and returns that step.
+func (r *rollback) addEntry(t target, e *chain.Entry) *step {
 	s := r.byID[t]
 	switch {
 	case s != nil:
 	case r.isFollower(e):
 		s = &step{target: t, isFollower: true}
 		r.byID[t], r.followers = s, append(r.followers, s)
-	case len(r.steps) == maxEntries:
-		return r.tooManyEntries(maxEntries)
 	default:
 		s = &step{target: t}
 		r.byID[t], r.steps = s, append(r.steps, s)
@@ -271,7 +316,8 @@ func (r *rollback) addToStep(t target, e *chain.Entry) error {
 
 	r.undoesMerge = r.undoesMerge || partOf(e) != ""
 	s.entries, s.base = append(s.entries, e), r.in.base(e)
-	return nil
+
+	return s
 }
 
 func (r *rollback) lookback(t target) *lookback {

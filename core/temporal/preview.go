@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/audit"
+	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/state"
 )
@@ -47,6 +48,12 @@ func (r *rollback) checkPreview() error {
 	if !ok {
 		return changed
 	}
+	if r.in.Mode == Fields {
+		return r.checkPreviewedCommands(e, changed)
+	}
+	if r.cascadesFurther(e.Revision) {
+		return changed
+	}
 	then, before := r.tx.Past(e.Revision), r.tx.Past(r.tx.Revision()-1)
 	state.Charge(r.tx, len(r.done)*conflictWork)
 	for i, s := range r.done {
@@ -57,5 +64,29 @@ func (r *rollback) checkPreview() error {
 			return changed.With("target_id", string(s.id))
 		}
 	}
+	return nil
+}
+
+// checkPreviewedCommands is the rest of checkPreview for the mode fields, in which others may have changed other fields
+// since the dry run. last is the newest entry before the dry run.
+func (r *rollback) checkPreviewedCommands(last *chain.Entry, changed *fault.Fault) error {
+	previewed := make(map[Range]bool, len(r.in.Ranges))
+	for _, p := range r.in.Ranges {
+		p.ToSequence = 0
+		previewed[p] = true
+	}
+
+	for i, s := range r.done {
+		p := r.ranges[i]
+		p.ToSequence = 0
+		if !previewed[p] || s.entries[0].Sequence > last.Sequence {
+			return changed.With("target_id", string(s.id))
+		}
+	}
+
+	if r.cascadesFurther(last.Revision) {
+		return changed
+	}
+
 	return nil
 }

@@ -295,18 +295,6 @@ func isLimitOfOrg(f *fault.Fault, referrer *objects.Header) bool {
 	return f.Code == fault.QuotaExceeded && referrer.OrgID != "" && !byRule
 }
 
-var referrersFollow = fault.Reason("rollback-cascades", "the rollback deletes an object to which others refer with on_delete cascade, so those are deleted too")
-
-// warnOfCascades adds a warning if a step has deleted an object with referrers that the caller can read.
-func (r *rollback) warnOfCascades() {
-	cascades := func(s *step) bool {
-		return s.entity.Name == op.EntityObject && s.after.Ended && !s.before.Ended && references.Preview{}.Cascades(r.tx.View(), s.id)
-	}
-	if slices.ContainsFunc(r.done, cascades) {
-		r.warnings = append(r.warnings, referrersFollow)
-	}
-}
-
 // referrerFacts returns the further facts in the audit entry of a restored referrer.
 func referrerFacts(caller urn.ID) []fault.Member {
 	return []fault.Member{{Name: references.FactCascade, Value: true}, {Name: factRestoredBy, Value: string(caller)}}

@@ -32,6 +32,11 @@ type reversal struct {
 	// KeptOwner reports that the owner at Base was not restored, so transfers in the range remain in
 	// effect.
 	KeptOwner bool `cbor:"12,keyasint,omitempty"`
+	// Entries are set if the rollback has kept later changes. It then undid only these entries, newest first, and is an
+	// ordinary change for all others.
+	Entries []uint64 `cbor:"13,keyasint,omitempty"`
+	// KeptHidden reports that the undone changes may remain at paths that were hidden from the caller.
+	KeptHidden bool `cbor:"14,keyasint,omitempty"`
 	// ByActor is the agent that acted for By, if any.
 	ByActor urn.ID `cbor:"20,keyasint,omitempty"`
 }
@@ -79,10 +84,14 @@ const maxSteps = 1000
 
 // eachInEffect calls fn for the rollbacks of an entity that are in effect, newest first. Changes
 // between the Sequence of one and the From of the previous call are in effect today; all others
-// were undone. It stops when fn returns false.
+// were undone. It omits the rollbacks with Entries, and stops when fn returns false.
 func (t target) eachInEffect(v state.View, upto uint64, fn func(r *reversal) (on bool)) *fault.Fault {
 	for range maxSteps {
 		r, ok := t.newest(v, upto)
+		if ok && r.Entries != nil {
+			upto = r.Sequence - 1
+			continue
+		}
 		if !ok || !fn(r) {
 			return nil
 		}
@@ -107,6 +116,10 @@ type lookback struct {
 	// upto is the last audit entry that the rollback before at can have.
 	upto  uint64
 	steps int
+	// listed has the rollback with Entries that undid an entry, for those that were read and are in effect.
+	listed map[uint64]*reversal
+	// isUndone reports that the current call undoes at.
+	isUndone bool
 }
 
 // undoneBy returns the rollback that undid an entry, or nil if the entry is in effect.
@@ -118,20 +131,51 @@ func (l *lookback) undoneBy(v state.View, sequence uint64, action string) (*reve
 		if l.steps == maxSteps {
 			return nil, tooManyRollbacks()
 		}
-		if l.at, _ = l.newest(v, l.upto); l.at != nil {
-			l.upto, l.some = l.at.From, true
-		}
+		l.advance(v)
 	}
-	if l.at == nil || l.at.Sequence <= sequence || l.at.KeptOwner && changesHolder(action) {
+
+	if by := l.listed[sequence]; by != nil {
+		return by, nil
+	}
+
+	if l.at == nil || l.at.Sequence <= sequence || (l.at.KeptOwner && changesHolder(action)) {
 		return nil, nil
 	}
+
 	return l.at, nil
+}
+
+// advance reads the rollback before the current one.
+func (l *lookback) advance(v state.View) {
+	if l.at != nil && l.at.Entries != nil && l.listed[l.at.Sequence] == nil && !l.isUndone {
+		state.Charge(v, len(l.at.Entries)*state.StepWork)
+		for _, sequence := range l.at.Entries {
+			l.listed[sequence] = l.at
+		}
+	}
+
+	l.isUndone = false
+	l.at, _ = l.newest(v, l.upto)
+	if l.at == nil {
+		return
+	}
+
+	if l.at.Entries != nil && l.listed == nil {
+		l.listed = map[uint64]*reversal{}
+	}
+
+	l.some = true
+	l.upto = l.at.From
+	if l.at.Entries != nil || l.listed[l.at.Sequence] != nil { // it has no range, or is undone itself
+		l.upto = l.at.Sequence - 1
+	}
 }
 
 // undo marks an entry as undone. If it is a rollback, the changes that it undid are in effect again.
 func (l *lookback) undo(sequence uint64) {
 	if l.at != nil && l.at.Sequence == sequence {
 		l.upto = sequence - 1
+		l.isUndone = true
 	}
 }
 

@@ -46,6 +46,9 @@ type rollback struct {
 	// agent has closed, or give the caller the object of a follower.
 	blocked map[*chain.Entry]target
 	edits   edits
+	// lessons are kept from the earlier attempts of the call.
+	lessons *lessons
+	commands
 	cascades
 	merges
 	lists
@@ -59,6 +62,7 @@ type lists struct {
 	ranges                              []Range
 	reasons                             []Reason
 	warnings                            []string
+	cascaded                            []urn.ID
 }
 
 // denials has the errors of the denied entries.
@@ -86,21 +90,31 @@ type step struct {
 	// isFollower marks a follower of a merge. For a merged draft, original is the step of its original, if the call has one.
 	isFollower bool
 	original   *step
+	fieldStep
 }
 
 func execute(tx *op.Tx, in request) (Outcome, error) {
 	r := newRollback(tx, in)
-	err := tx.AttemptOrPreview(in.DryRun, r.run)
-	if errors.Is(err, errPartOfRequest) {
-		first := r
-		r = newRollback(tx, in)
-		r.edits.firstAttempt = first.edits.results
-		err = tx.AttemptOrPreview(in.DryRun, r.run)
+	for {
+		err := tx.AttemptOrPreview(in.DryRun, r.run)
+		if err == nil {
+			return r.outcome(), nil
+		}
+
+		next := newRollback(tx, in)
+		next.lessons = r.lessons
+		next.edits.firstAttempt = r.edits.firstAttempt
+		switch {
+		case errors.Is(err, errPartOfRequest) && r.edits.firstAttempt == nil:
+			next.edits.firstAttempt = r.edits.results
+		case errors.Is(err, errRepeat):
+			next.lessons.countAttempt(tx)
+		default:
+			return Outcome{}, err
+		}
+
+		r = next
 	}
-	if err != nil {
-		return Outcome{}, err
-	}
-	return r.outcome(), nil
 }
 
 func newRollback(tx *op.Tx, in request) *rollback {
@@ -110,7 +124,7 @@ func newRollback(tx *op.Tx, in request) *rollback {
 		byID: map[target]*step{}, looks: map[target]*lookback{},
 		undoesAgent: isOwnAgent(tx, in.ActorID), blocked: map[*chain.Entry]target{}, sizes: map[uint64]uint64{}, permitted: map[target]bool{},
 		edits:    edits{objects: map[target]bool{}, ofAgents: map[target]bool{}, results: map[uint64]error{}},
-		cascades: cascades{firstRecord: len(tx.Records())},
+		cascades: cascades{firstRecord: len(tx.Records())}, lessons: newLessons(),
 	}
 }
 
@@ -128,6 +142,10 @@ func (r *rollback) run() error {
 	}
 
 	if err := plan(); err != nil {
+		return err
+	}
+
+	if err := r.planCommands(); err != nil {
 		return err
 	}
 
@@ -149,6 +167,10 @@ func (r *rollback) run() error {
 		return err
 	}
 
+	if err := r.checkCascades(); err != nil {
+		return err
+	}
+
 	if len(r.rolledBack)+len(r.skipped) == 0 && len(r.denied) > 0 && !r.listsDenials() {
 		return r.first
 	}
@@ -156,6 +178,7 @@ func (r *rollback) run() error {
 	r.markEndedShares()
 	r.record()
 	r.warnOfCascades()
+	r.warnOfHidden()
 	if err := r.restoreReferrers(); err != nil {
 		return err
 	}
@@ -186,6 +209,10 @@ func (r *rollback) listsDenials() bool {
 // and a share can only return after its object. Those that fail are therefore tried again, in reverse
 // order, until none succeeds.
 func (r *rollback) applySteps() error {
+	if r.in.Mode == Fields {
+		return r.applyCommands()
+	}
+
 	left := r.steps
 	for {
 		var failed, taken []*step
@@ -237,8 +264,8 @@ func (r *rollback) apply(s *step) error {
 	if !known {
 		return op.NotFound()
 	}
-	if branch := r.tx.Branch(); branch != "" && (s.entity != objects.Past || s.before.ScopeID != objects.HomeOf(branch)) {
-		return fault.New(fault.RollbackDenied, "%s", objects.OutsideBranch)
+	if err := r.checkBranch(s); err != nil {
+		return err
 	}
 	past := r.tx.Past(s.base)
 	was, existed := s.entity.Load(past, s.id)
@@ -294,13 +321,28 @@ func (r *rollback) apply(s *step) error {
 	case err != nil:
 		return r.asRollbackDenied(err)
 	}
+	r.finish(s, &was, existed)
+	return nil
+}
+
+// checkBranch returns an error if a call in a branch would change an entity outside of it.
+func (r *rollback) checkBranch(s *step) error {
+	if branch := r.tx.Branch(); branch != "" && (s.entity != objects.Past || s.before.ScopeID != objects.HomeOf(branch)) {
+		return fault.New(fault.RollbackDenied, "%s", objects.OutsideBranch)
+	}
+
+	return nil
+}
+
+// finish lists a step that has succeeded. was is the state of its entity before its entries, if it existed then.
+func (r *rollback) finish(s *step, was *op.EntityState, existed bool) {
 	s.after, _ = s.entity.Load(r.tx, s.id)
-	s.keptOwner = r.keepsOwner(s) && existed && !sameHolder(&was, &s.after)
+	s.keptOwner = r.keepsOwner(s) && existed && !sameHolder(was, &s.after)
 	for _, e := range s.entries {
 		r.rolledBack = append(r.rolledBack, e.ID)
 	}
+
 	r.done = append(r.done, s)
-	return nil
 }
 
 // reverterOf returns the function that gives the entity of a step the state was. ends reports whether that ends the entity.
@@ -308,7 +350,7 @@ func (r *rollback) reverterOf(s *step, was *op.EntityState, ends bool) func(tx *
 	switch {
 	case s.original != nil:
 		return s.followOriginal
-	case r.undoesEdit(s, ends):
+	case r.undoesEdit(s, ends), r.undoesFile(s):
 		return objects.UndoEdit
 	case r.mustDelete(s, was):
 		return objects.UndoCreation
@@ -355,11 +397,21 @@ func (r *rollback) checkConflict(s *step) *fault.Fault {
 		}
 
 		if !alike {
-			return s.conflict(fmt.Sprintf(changedSince, s.entity.Name))
+			return r.laterChange(s)
 		}
 	}
 
 	return nil
+}
+
+// laterChange returns the conflict of a step whose entity has changed since.
+func (r *rollback) laterChange(s *step) *fault.Fault {
+	f := s.conflict(fmt.Sprintf(changedSince, s.entity.Name))
+	if s.entity != objects.Past || r.in.Mode == Fields || !feature.FieldUndo.Enabled(r.tx) {
+		return f
+	}
+
+	return f.At(fault.Item{Pointer: "/mode", Code: string(f.Code), Detail: useFields})
 }
 
 // conflict returns the fault for a step that would discard later work.

@@ -3,6 +3,7 @@ package temporal
 import (
 	"cmp"
 	"fmt"
+	"strconv"
 	"strings"
 
 	"github.com/weir-store/weir/core/audit"
@@ -27,6 +28,12 @@ type Selection struct {
 	Sequences  []uint64 `json:"sequences" doc:"the sequence numbers of the entries, newest first"`
 	NextCursor string   `json:"next_cursor,omitempty" doc:"cursor for the next changes"`
 	Remaining  uint64   `json:"remaining,omitempty" doc:"the number of entries that are left"`
+
+	// The rest is for the mode fields.
+	AheadUpto uint64   `json:"ahead_upto,omitempty" op:"schema=4,since=13" doc:"the entries up to this one belong to later calls, which get those that this one does not undo"`
+	Outside   []uint64 `json:"outside,omitempty" op:"schema=4,since=13" doc:"entries of the selected commands that the selection omits"`
+	TooLarge  []uint64 `json:"too_large,omitempty" op:"schema=4,since=13" doc:"the selected entries whose commands do not fit into one call"`
+	Unchecked []uint64 `json:"unchecked,omitempty" op:"schema=4,since=13" doc:"in a dry run, the selected entries whose undo builds on an earlier call"`
 }
 
 // Limits of one call that rolls back the changes of a request or an actor.
@@ -42,8 +49,15 @@ const (
 	maxReversals = 1000
 )
 
-// selects reports whether the input selects the changes of a request or an actor.
-func (in *CreateInput) selects() bool { return in.RequestID != "" || in.ActorID != "" }
+// selects reports whether the input selects the changes of a request, an actor or a scope.
+func (in *CreateInput) selects() bool {
+	return in.RequestID != "" || in.ActorID != "" || in.selectsScope()
+}
+
+// selectsScope reports whether the input selects all changes of the objects in a scope or an organization.
+func (in *CreateInput) selectsScope() bool {
+	return in.ScopeID != "" && in.Since != 0 && in.RequestID == "" && in.ActorID == "" && in.EntryID == "" && in.Target == ""
+}
 
 // isStep reports whether the call is one of several that roll back a selection.
 func (in *CreateInput) isStep() bool {
@@ -56,13 +70,18 @@ func (in *CreateInput) prepare(env op.Env) error {
 		return nil
 	}
 	return op.Inspect(env, func(v *op.View) (err error) {
+		if in.selectsScope() && !feature.FieldUndo.Enabled(v) {
+			return fault.InvalidInput("/scope_id", "one-of", "scope_id needs request_id or actor_id below feature level 13")
+		}
 		if in.AllData {
 			return in.prepareAllData(v)
 		}
 		if in.selects() {
 			in.Selected, err = request{CreateInput: *in}.find(v)
 		}
-		in.OwnChanges = in.findOwnChanges(v)
+		if in.Mode != Fields {
+			in.OwnChanges = in.findOwnChanges(v)
+		}
 		return err
 	})
 }
@@ -97,7 +116,7 @@ func (in request) find(v *op.View) (*Selection, error) {
 		return nil, foreignCursor()
 	}
 
-	s := &selector{view: v, in: &in, visible: audit.Visible(v), readable: map[target]bool{}, newest: map[target]*changes{}, seenRoots: map[urn.ID]bool{}}
+	s := newSelector(v, &in)
 	// The result must not reveal what is shared into a scope that the caller cannot see.
 	if scope, f := find(v.Catalog, op.EntityScope, string(in.ScopeID)); in.ScopeID != "" && (f != nil || !s.mayRead(scope)) {
 		return s.next(at), nil
@@ -105,6 +124,10 @@ func (in request) find(v *op.View) (*Selection, error) {
 
 	if left.root != 0 {
 		return &Selection{Sequences: s.findRoots(left), NextCursor: next}, nil
+	}
+
+	if in.Mode == Fields {
+		return s.nextCommands(at), nil
 	}
 
 	s.walk(at.before, func(e *chain.Entry) bool {
@@ -154,6 +177,13 @@ type selector struct {
 	seenRoots map[urn.ID]bool
 }
 
+func newSelector(v *op.View, in *request) *selector {
+	return &selector{
+		view: v, in: in, visible: audit.Visible(v),
+		readable: map[target]bool{}, newest: map[target]*changes{}, seenRoots: map[urn.ID]bool{},
+	}
+}
+
 // changes are the selected entries about one entity, newest first.
 type changes struct {
 	target
@@ -169,10 +199,7 @@ type changes struct {
 
 // walk visits the entries of the request, the actor or the environment before a sequence, until visit returns false. 0 starts at the newest one.
 func (s *selector) walk(before uint64, visit func(e *chain.Entry) (on bool)) {
-	f := audit.Filter{RequestID: s.in.RequestID, ActorID: s.in.ActorID, Outcome: chain.OK, Since: s.in.Since, Until: s.in.Until}
-	if s.in.restores != 0 {
-		f.ScopeID, f.Entity, f.Since = s.in.ScopeID, op.EntityObject, audit.TimeAt(s.view.Now, s.in.restores)
-	}
+	f := s.filter()
 	s.rest = before
 	on := true
 	for more, pages := true, 0; more && on && pages < maxPages; pages++ {
@@ -181,6 +208,22 @@ func (s *selector) walk(before uint64, visit func(e *chain.Entry) (on bool)) {
 			return on
 		})
 	}
+}
+
+// filter returns the conditions of the selection that the index can test.
+func (s *selector) filter() audit.Filter {
+	f := audit.Filter{RequestID: s.in.RequestID, ActorID: s.in.ActorID, Outcome: chain.OK, Since: s.in.Since, Until: s.in.Until}
+	if s.in.selectsScope() {
+		f.Entity = op.EntityObject
+	}
+
+	if s.in.restores != 0 {
+		f.ScopeID = s.in.ScopeID
+		f.Entity = op.EntityObject
+		f.Since = audit.TimeAt(s.view.Now, s.in.restores)
+	}
+
+	return f
 }
 
 // sees reports whether an entry exists for the caller of a rollback.
@@ -192,17 +235,27 @@ func (s *selector) sees(e *chain.Entry) bool {
 	return f == nil && (s.mayRead(t) || s.in.RequestID != "" && partOf(e) != "" && t.asOrgOwner(s.view).Visible)
 }
 
+// matches reports whether an entry is selected, and the caller may see it.
+func (s *selector) matches(e *chain.Entry) bool {
+	return s.in.selected(s.view, e) && isChange(s.view.Catalog, e) && !s.followsRoot(e) && s.inScope(e) && s.sees(e)
+}
+
+// targetOf returns the entity that a rollback of an entry restores.
+func (s *selector) targetOf(e *chain.Entry) target {
+	t, f := find(s.view.Catalog, e.Entity, string(e.TargetID))
+	if f != nil {
+		return target{id: e.ID} // it cannot be rolled back, so it has no other entries
+	}
+
+	return t.rollbackTarget(s.view.Now)
+}
+
 // add adds an entry if it is selected and the caller may see it.
 func (s *selector) add(e *chain.Entry) {
-	if !s.in.selected(s.view, e) || !isChange(s.view.Catalog, e) || s.followsRoot(e) || !s.inScope(e) || !s.sees(e) {
+	if !s.matches(e) {
 		return
 	}
-	t, f := find(s.view.Catalog, e.Entity, string(e.TargetID))
-	if f == nil {
-		t = t.rollbackTarget(s.view.Now)
-	} else {
-		t.id = e.ID // it cannot be rolled back, so it has no other entries
-	}
+	t := s.targetOf(e)
 	c := s.newest[t]
 	if c != nil && len(c.sequences) == maxLooked {
 		if s.in.DryRun {
@@ -241,6 +294,11 @@ func (in *request) selected(v *op.View, e *chain.Entry) bool {
 	switch {
 	case in.restores != 0:
 		return in.inHome(v, e)
+	case in.selectsScope():
+		// The work in an environment is not a part of the organization's data until it is promoted.
+		isLive := e.ScopeID == "" || e.ScopeID == in.ScopeID || e.Action == objects.ActionPromote
+
+		return e.Entity == op.EntityObject && isLive && fact(e, factPeriod) != in.period()
 	case in.RequestID != "":
 		return pseudonym.Matches(v.Now, e.RequestID, in.RequestID) && !undoesRequest(v.Now, e, in.RequestID)
 	}
@@ -251,7 +309,14 @@ func (in *request) selected(v *op.View, e *chain.Entry) bool {
 const (
 	FactRequest = audit.FactRequest
 	factActor   = "rolled_back_actor_id"
+	// factPeriod has the result of CreateInput.period.
+	factPeriod = "rolled_back_period"
 )
+
+// period identifies a selection by scope. A rollback to another time is a change like any other.
+func (in *CreateInput) period() string {
+	return fmt.Sprintf("%s-%d-%d", in.ScopeID, in.Since, in.Until)
+}
 
 // undoesRequest reports whether an entry belongs to a rollback of a request.
 func undoesRequest(v state.View, e *chain.Entry, requestID string) bool {
@@ -261,6 +326,12 @@ func undoesRequest(v state.View, e *chain.Entry, requestID string) bool {
 // fact returns an id or name from the metadata of an audit entry.
 func fact(e *chain.Entry, name string) string {
 	return strings.Trim(string(canon.Peek(e.Metadata, name)), `"`)
+}
+
+// numberFact is fact for a number; 0 if the entry lacks it.
+func numberFact(e *chain.Entry, name string) uint64 {
+	n, _ := strconv.ParseUint(fact(e, name), 10, 64)
+	return n
 }
 
 // inScope reports whether an entry is about the selected scope, or about an object that was shared

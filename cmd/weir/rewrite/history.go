@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"strings"
 	"sync"
 
 	"github.com/weir-store/weir/client"
@@ -15,6 +16,7 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/temporal"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -42,7 +44,7 @@ func openHistory(ctx context.Context, runner op.Runner, resume string, branch ur
 	// A wrong ID, or another principal's, has no visible history, so all objects would be changed again.
 	withChecksum := func(random string) string {
 		sum := sha256.Sum256(fmt.Appendf(nil, "%s %s %s", random, me.ID, branch))
-		return random + hex.EncodeToString(sum[:4])
+		return temporal.RowsPrefix + random + hex.EncodeToString(sum[:4])
 	}
 
 	if resume == "" {
@@ -51,7 +53,8 @@ func openHistory(ctx context.Context, runner op.Runner, resume string, branch ur
 		return &history{runner: runner, id: withChecksum(hex.EncodeToString(random[:]))}, nil
 	}
 
-	if len(resume) < randomDigits || withChecksum(resume[:randomDigits]) != resume {
+	digits := strings.TrimPrefix(resume, temporal.RowsPrefix)
+	if len(digits) < randomDigits || withChecksum(digits[:randomDigits]) != resume {
 		return nil, &failure.UsageError{
 			Key: "--resume", Problem: "is not the request ID of one of your rewrites",
 			Fix: "copy the ID that the rewrite has printed, and use the same principal and the same --branch",

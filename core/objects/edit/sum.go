@@ -39,6 +39,13 @@ func (s *Sum) Add(steps ...Step) {
 	}
 }
 
+// Subtract reverses Add.
+func (s *Sum) Subtract(steps ...Step) {
+	for _, step := range steps {
+		s.Add(step.Inverse())
+	}
+}
+
 func (s *Sum) totalOf(path []string) *total {
 	var key []byte
 	for _, name := range path {
