@@ -44,12 +44,14 @@ func MergePatch(from, to Value) (patch Value, ok bool) {
 	if to.Kind != Object {
 		return to, true
 	}
+
 	patch = Value{Kind: Object, Members: []Member{}}
 	for _, m := range from.Members {
 		if _, kept := to.Get(m.Name); !kept {
 			patch.Members = append(patch.Members, Member{Name: m.Name})
 		}
 	}
+
 	for _, m := range to.Members {
 		was, known := from.Get(m.Name)
 		if known && was.Equal(m.Value) {
@@ -64,6 +66,7 @@ func MergePatch(from, to Value) (patch Value, ok bool) {
 		}
 		patch.Members = append(patch.Members, Member{m.Name, change})
 	}
+
 	SortMembers(patch.Members)
 	return patch, true
 }

@@ -125,6 +125,7 @@ func (x *Version) EncodeRow() []byte {
 	w.Text(6, x.Origin)
 	w.Uint(7, x.Size)
 	w.Bytes(8, x.Commitment[:])
+
 	w.Field(9)
 	body := state.NewMemberWriter(w.Encoded)
 	body.Text(1, x.Body.Alg)
@@ -148,6 +149,7 @@ func (x *Version) EncodeRow() []byte {
 		body.Encoded = append(body.Encoded, facts...)
 	}
 	w.Encoded = body.Encoded
+
 	optional(&w, 10, x.OnBehalfOf)
 	if x.OriginVersion != 0 {
 		w.Uint(11, x.OriginVersion)
@@ -205,6 +207,7 @@ func (x *Version) DecodeRow(b []byte) bool {
 			r.Fail()
 		}
 	})
+
 	return r.Done()
 }
 
@@ -332,6 +335,7 @@ func (s *sealed) decode(b []byte) error {
 	if r.Done() {
 		return nil
 	}
+
 	*s = sealed{}
 	return state.Unmarshal(b, s)
 }

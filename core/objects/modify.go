@@ -119,7 +119,8 @@ func modify(tx *op.Tx, in ModifyInput) (Object, error) {
 	return c.output(tx), nil
 }
 
-// edit returns the encoded edit.Record of the call, given the data before and after it. Only a draft keeps the condition.
+// edit returns the encoded edit.Record of the call, given the data before and after it. Only a draft keeps the
+// condition.
 func (in *ModifyInput) edit(tx *op.Tx, h *Header, before, after op.Text, parts []op.Text) (op.Text, error) {
 	var condition op.Text
 	if h.IsDraft() || (tx.Branch() != "" && h.HomeID == "") {

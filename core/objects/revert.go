@@ -126,7 +126,8 @@ func (r *Revert) Change(v state.View, before, after *Header, keepsHolder bool) R
 
 // Update is Change for a command that has written some versions of an active object, and nothing else.
 func (r *Revert) Update(v state.View, before, after uint64) RevertedChange {
-	was, is := *r.header, *r.header
+	was := *r.header
+	is := *r.header
 	was.Lifecycle = Active
 	is.Lifecycle = Active
 	was.Version = before

@@ -26,8 +26,8 @@ type RevertPlan struct {
 	results []Blocked
 }
 
-// PlanReverts reverts some commands, newest first, without writing. Each has at most one change of an object. The Revert
-// of each object then has the result of the commands that are not blocked.
+// PlanReverts reverts some commands, newest first, without writing. Each has at most one change of an object. The
+// Revert of each object then has the result of the commands that are not blocked.
 func PlanReverts(tx *op.Tx, commands [][]RevertedChange) (*RevertPlan, error) {
 	p := &RevertPlan{tx: tx, commands: commands, sealed: SealingOf(tx).On}
 	if err := p.decide(); err != nil {

@@ -59,8 +59,8 @@ type simulation struct {
 type contentSource struct {
 	// view has the rows, and charged gets the work of reading them.
 	view, charged state.View
-	data func(x *Version) ([]byte, error)
-	edit func(x *Version) (edit.Record, error)
+	data          func(x *Version) ([]byte, error)
+	edit          func(x *Version) (edit.Record, error)
 }
 
 // workingCopy is an object during a simulation.
@@ -68,7 +68,7 @@ type workingCopy struct {
 	progress
 	// undone is the sum of the inverses that were applied.
 	undone edit.Sum
-	// since is that and the steps of all versions after the version walked.
+	// since is that sum plus the steps of all versions after the version walked.
 	since  edit.Sum
 	walked uint64
 }
@@ -158,7 +158,8 @@ func (s *simulation) revertVersion(r *Revert, x *Version, next *progress) Blocke
 		return Blocked{}
 	}
 
-	w, reachesVersion := s.copies[r], true
+	w := s.copies[r]
+	reachesVersion := true
 	reverter := threeway.Reverter{Renamed: r.renamed, Masks: r.masks}
 	reverter.OnlyStepped = func(path []string, after, live *canon.Value) bool {
 		reachesVersion = s.walk(r.header, w, x.Number)

@@ -145,5 +145,6 @@ func (r *Revert) Move(tx *op.Tx) error {
 // Delete deletes the object.
 func (r *Revert) Delete(tx *op.Tx) error { return commit(tx, r.change(tx, change.Undo, change.Delete)) }
 
-// IsWorkOfOthers reports whether a principal other than the creator of a search has created or written the object since.
+// IsWorkOfOthers reports whether a principal other than the creator of a search has created or written the object
+// since.
 func (h *Header) IsWorkOfOthers(s *op.AdditionSearch) bool { return h.isWorkOfOthers(s) }

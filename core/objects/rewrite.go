@@ -127,13 +127,15 @@ func nextPlain(v state.View, s Sealing) (rows []contentRow, last key.Key, ended 
 	for r := range contentRows(v, s) {
 		plain, n := r.importKey != nil && r.importKey.Wrapped == "", 0
 		if x := r.version; x != nil {
-			plain, n = !x.Sealed(), len(x.Body.Bytes)+len(x.Reason)+len(x.Edit)
+			plain = !x.Sealed()
+			n = len(x.Body.Bytes) + len(x.Reason) + len(x.Edit)
 		} else if t := r.tombstone; t != nil {
 			plain, n = t.Reason != "" && t.Reason != withdrawn, len(t.Reason)
 		}
 		if read == scanRows || readBytes > scanBytes || plain && len(rows) > 0 && (len(rows) == rewriteRows || size+n > rewriteBytes || r.object < rows[len(rows)-1].object) {
 			return rows, last, false
 		}
+
 		state.Charge(v, state.RecordWork)
 		read, readBytes, last = read+1, readBytes+n, r.key
 		if plain {
@@ -153,6 +155,7 @@ func (r *contentRow) replace(tx *op.Tx, with RewrittenRow) bool {
 	if r.importKey != nil {
 		return s.storeImportKey(tx, r.importKey.Ref) == nil
 	}
+
 	h, _ := Find(tx, r.object)
 	if _, exists := WrappedKey(tx, string(r.object)); exists == (s.Key != "") || s.storeKey(tx, h) != nil {
 		return false
@@ -162,6 +165,7 @@ func (r *contentRow) replace(tx *op.Tx, with RewrittenRow) bool {
 		ReplaceTombstone(tx, t)
 		return true
 	}
+
 	x := r.version
 	if s.File != nil {
 		state.Wired[Wiring](tx).SealingFile(tx, x, s.File)

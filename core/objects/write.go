@@ -130,6 +130,7 @@ func (h *Header) sealEdited(tx *op.Tx, data, reason, record op.Text) (s sealed, 
 			return s, fault.New(fault.Erased, "%s", erased)
 		}
 	}
+
 	answer, err := h.askSealed(tx, wrapped, data, reason, record)
 	if f, ok := fault.Of(err); ok && f.Code == fault.PermissionDenied {
 		return s, new(*f) // no longer the refusal of the rehearsal, so that it enters the log and the audit trail
@@ -137,6 +138,7 @@ func (h *Header) sealEdited(tx *op.Tx, data, reason, record op.Text) (s sealed, 
 	if err != nil {
 		return s, err
 	}
+
 	if err := s.decode(answer); err != nil {
 		return s, err
 	}

@@ -27,7 +27,8 @@ func newColleagues(t *testing.T, s *testkit.Solo) *colleagues {
 	s.Call(s.Admin(), "cluster.configure", `{"trust_all_users":true}`)
 	c.team = s.Call(c.ann, "scope.create", `{"name":"team"}`)["id"]
 	s.Call(c.ann, "scope.add_member", `{"id":%q,"principal_id":%q,"role":"editor"}`, c.team, bobID)
-	agent := s.Call(c.ann, "agent.create", `{"name":"bot","scopes":["*.read","object.*","file.*","scope.*","environment.*"]}`)
+	agent := s.Call(c.ann, "agent.create",
+		`{"name":"bot","scopes":["*.read","object.*","file.*","scope.*","environment.*","rollback.*"]}`)
 	c.bot, c.botID = s.As(agent["token"].(string)), agent["id"]
 	return c
 }

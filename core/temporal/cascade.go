@@ -12,8 +12,8 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
-// A step that deletes an object starts a cascade. The outcome names its referrers, and the step fails if one of them has
-// changes that the call keeps.
+// A step that deletes an object starts a cascade. The outcome names its referrers, and the step fails if one of them
+// has changes that the call keeps.
 
 // maxCascaded is the number of referrers that an outcome names.
 const maxCascaded = 1000
@@ -21,9 +21,10 @@ const maxCascaded = 1000
 var (
 	referrersFollow = fault.Reason("rollback-cascades",
 		"the rollback deletes an object to which others refer with on_delete cascade, so those are deleted too")
-	hiddenMayFollow = fault.Reason("rollback-cascades-hidden", "a contract has a reference with on_delete cascade to the "+
-		"type of an object that the rollback deletes, so it may also delete referrers that you cannot read")
-	tooManyFollow = fault.Reason("rollback-cascades-more", "the cascade deletes more objects than the 1,000 that are named")
+	hiddenMayFollow = fault.Reason("rollback-cascades-hidden", "a contract has a reference with on_delete cascade to "+
+		"the type of an object that the rollback deletes, so it may also delete referrers that you cannot read")
+	tooManyFollow = fault.Reason("rollback-cascades-more",
+		"the cascade deletes more objects than the 1,000 that are named")
 	referrerIsKept = fault.Reason("referrer-kept", "an object that refers to it with on_delete cascade has changes that "+
 		"stay, and would be deleted with it; delete that referrer first, or delete the object")
 )

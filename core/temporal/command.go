@@ -26,7 +26,7 @@ const (
 	factGroup = "rolled_back_group"
 )
 
-// commandKey identifies the entries that are undone together: those of one command, or of one of its rows.
+// commandKey identifies the entries that are undone together. They belong to one command, or to one of its rows.
 type commandKey struct {
 	revision uint64
 	part     string
@@ -49,7 +49,9 @@ func keyOf(e *chain.Entry, split bool) commandKey {
 
 // isRow reports whether an entry belongs to a row of an import or of a rewrite.
 func isRow(e *chain.Entry) bool {
-	return e.Operation == operationImport || (strings.HasPrefix(e.RequestID, RowsPrefix) && e.Operation == objects.Patch.Name)
+	isRewritten := strings.HasPrefix(e.RequestID, RowsPrefix) && e.Operation == objects.Patch.Name
+
+	return isRewritten || e.Operation == operationImport
 }
 
 // eachSibling calls fn for the other changes of the command of an entry, until it returns false.
@@ -182,7 +184,7 @@ func (r *rollback) commandOf(e *chain.Entry) *command {
 		r.byKey = map[commandKey]*command{}
 	}
 
-	c = &command{key: key, isAhead: r.in.Selected != nil && e.Sequence <= r.in.Selected.AheadUpto}
+	c = &command{key: key, isAhead: r.in.Commands != nil && e.Sequence <= r.in.Commands.AheadUpto}
 	r.byKey[key] = c
 	r.planned = append(r.planned, c)
 

@@ -120,12 +120,13 @@ func (r *rollback) applyInGroup(s *step) error {
 	return nil
 }
 
-// applyTogether applies failed steps that may block each other in any order, as with exchanged unique values or references
-// in a cycle. It returns the steps that still fail.
+// applyTogether applies failed steps that may block each other in any order, as with exchanged unique values or
+// references in a cycle. It returns the steps that still fail.
 func (r *rollback) applyTogether(failed []*step) ([]*step, error) {
 	possible := slices.DeleteFunc(slices.Clone(failed), func(s *step) bool { return !s.mayWaitForOthers() })
 	for n := 0; n < maxExchanges && len(possible) > 1; n++ {
-		before, done := r.lists, r.done
+		before := r.lists
+		done := r.done
 		failures := make([]error, len(possible))
 		for i, s := range possible {
 			failures[i] = s.failure
@@ -149,7 +150,8 @@ func (r *rollback) applyTogether(failed []*step) ([]*step, error) {
 			return nil, err
 		}
 
-		r.lists, r.done = before, done
+		r.lists = before
+		r.done = done
 		for i, s := range possible {
 			s.failure = failures[i]
 			s.isRestored = false

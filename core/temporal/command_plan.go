@@ -91,7 +91,7 @@ func (r *rollback) planCommands() error {
 
 // refuseIncomplete refuses the commands of which the selection has only a part, and marks the unchecked ones.
 func (r *rollback) refuseIncomplete() {
-	s := r.in.Selected
+	s := r.in.Commands
 	if s == nil {
 		return
 	}
@@ -114,7 +114,8 @@ func (r *rollback) refuseIncomplete() {
 	each(s.Unchecked, func(c *command, _ *chain.Entry) { c.isUnchecked = r.in.DryRun })
 }
 
-// findChangesInEffect skips the changes of a command that are undone already, and refuses it for an obstacle of the rest.
+// findChangesInEffect skips the changes of a command that are undone already, and refuses it for an obstacle of the
+// rest.
 func (r *rollback) findChangesInEffect(c *command) {
 	if !slices.ContainsFunc(c.changes, func(change selectedChange) bool { return !change.isFinal }) {
 		for _, change := range c.changes {
@@ -176,13 +177,14 @@ func (r *rollback) isUndone(c *command, change selectedChange) bool {
 	return true
 }
 
-// isListed reports whether the outcome names a command that the call does not undo. A dry run marks nothing as undone, so
-// its later calls leave out all that it has taken ahead.
+// isListed reports whether the outcome names a command that the call does not undo. A dry run marks nothing as undone,
+// so its later calls leave out all that it has taken ahead.
 func (c *command) isListed(r *rollback) bool { return !c.isAhead || r.in.DryRun }
 
 // skipEnded skips the changes of the objects whose creation is selected, and which another change has deleted.
 func (r *rollback) skipEnded() {
-	created, deleted := map[target]bool{}, map[target]bool{}
+	created := map[target]bool{}
+	deleted := map[target]bool{}
 	for _, c := range r.planned {
 		for _, change := range c.changes {
 			created[change.target] = created[change.target] || (change.Action == "create" && c.refusal == nil)
@@ -255,7 +257,8 @@ func (r *rollback) denyCommand(c *command) error {
 	}
 
 	if len(culprits) == 0 {
-		culprits, others = others, nil
+		culprits = others
+		others = nil
 	}
 
 	if len(culprits) == 0 {

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/slicesx"
@@ -35,18 +36,19 @@ type CreateInput struct {
 	Cascade bool   `json:"cascade,omitempty" doc:"also roll back the rest of the same call or batch, and the changes that it caused, newest first"`
 	Partial bool   `json:"partial,omitempty" doc:"roll back what you are allowed to and report the rest, instead of failing as a whole"`
 
-	RequestID   string     `json:"request_id,omitempty" op:"min=1,max=128,schema=2,since=7" doc:"roll back all changes of this request"`
-	ActorID     urn.ID     `json:"actor_id,omitempty" op:"id=principal,schema=2,since=7,selects" doc:"roll back all changes that this principal made since a time"`
-	Since       state.Time `json:"since,omitzero" op:"schema=2,since=7" doc:"only changes from this time on; required with actor_id, and with scope_id alone"`
-	Until       state.Time `json:"until,omitzero" op:"schema=2,since=7" doc:"only changes up to this time"`
-	ScopeID     urn.ID     `json:"scope_id,omitempty" op:"id=scp|org,schema=2,since=7" doc:"only changes of this scope and of the objects shared into it; for an organization, also of its scopes and objects; without request_id and actor_id, all changes of these objects"`
-	Cursor      string     `json:"cursor,omitempty" op:"max=64,schema=2,since=7" doc:"continue with the next changes: next_cursor of the previous response"`
-	ContentOnly bool       `json:"content_only,omitempty" op:"schema=2,since=7,on" doc:"restore only the content of objects: owners, access rights and settings stay, unless the entry or target is one of them; the command line sets it by default"`
-	Ranges      []Range    `json:"ranges,omitzero" op:"max=500,schema=2,since=7" doc:"the ranges of a dry run; the request fails if it would roll back anything else, or if a target has changed since"`
-	Selected    *Selection `json:"selected,omitempty" op:"prepared,schema=2,since=7" doc:"the audit entries of the request or actor"`
-	OwnChanges  []uint64   `json:"own_changes,omitempty" op:"prepared,schema=3,since=12" doc:"the sequence numbers of all changes that the caller made in the request"`
-	Split       bool       `json:"split,omitempty" op:"schema=4,since=13" doc:"in the mode fields, allow to undo a part of a command, such as one side of a transfer in a batch"`
-	AllData     bool       `json:"all_data,omitempty" op:"schema=4,since=13" doc:"undo changes that were made with all_data, in the objects of any owner; requires the permission data.write"`
+	RequestID   string            `json:"request_id,omitempty" op:"min=1,max=128,schema=2,since=7" doc:"roll back all changes of this request"`
+	ActorID     urn.ID            `json:"actor_id,omitempty" op:"id=principal,schema=2,since=7,selects" doc:"roll back all changes that this principal made since a time"`
+	Since       state.Time        `json:"since,omitzero" op:"schema=2,since=7" doc:"only changes from this time on; required with actor_id, and with scope_id alone"`
+	Until       state.Time        `json:"until,omitzero" op:"schema=2,since=7" doc:"only changes up to this time"`
+	ScopeID     urn.ID            `json:"scope_id,omitempty" op:"id=scp|org,schema=2,since=7" doc:"only changes of this scope and of the objects shared into it; for an organization, also of its scopes and objects; without request_id and actor_id, all changes of these objects"`
+	Cursor      string            `json:"cursor,omitempty" op:"max=64,schema=2,since=7" doc:"continue with the next changes: next_cursor of the previous response"`
+	ContentOnly bool              `json:"content_only,omitempty" op:"schema=2,since=7,on" doc:"restore only the content of objects: owners, access rights and settings stay, unless the entry or target is one of them; the command line sets it by default"`
+	Ranges      []Range           `json:"ranges,omitzero" op:"max=500,schema=2,since=7" doc:"the ranges of a dry run; the request fails if it would roll back anything else, or if a target has changed since"`
+	Selected    *Selection        `json:"selected,omitempty" op:"prepared,schema=2,since=7" doc:"the audit entries of the request or actor"`
+	OwnChanges  []uint64          `json:"own_changes,omitempty" op:"prepared,schema=3,since=12" doc:"the sequence numbers of all changes that the caller made in the request"`
+	Commands    *SelectedCommands `json:"commands,omitempty" op:"prepared,schema=5,since=13" doc:"how the mode fields treats the selected entries"`
+	Split       bool              `json:"split,omitempty" op:"schema=5,since=13" doc:"in the mode fields, allow to undo a part of a command, such as one side of a transfer in a batch"`
+	AllData     bool              `json:"all_data,omitempty" op:"schema=4,since=13" doc:"undo changes that were made with all_data, in the objects of any owner; requires the permission data.write"`
 }
 
 // Outcome lists audit entries by what happened to them. A dry run fills the lists with the prefix
@@ -105,7 +107,7 @@ const RolledBackBy = "it was rolled back by "
 // Create rolls back changes, all in one log entry.
 var Create = op.NewCommand(Rollbacks, op.Spec[CreateInput, Outcome]{
 	Name:    "create",
-	Schema:  4,
+	Schema:  5,
 	Summary: "Roll back a change, everything it caused, all changes of an entity since a time, or all changes of a request or an actor.",
 	Doc: "A rollback is a new change that restores the previous content; the history remains complete. " +
 		"It requires the admin level on an object, the role owner for changes in a scope, and otherwise the right to change the entity. " +
@@ -117,8 +119,9 @@ var Create = op.NewCommand(Rollbacks, op.Spec[CreateInput, Outcome]{
 		"Rules that deny the action rollback apply, and so do those that deny its effect, such as update or delete. To undo a rollback, roll back its own audit entry. " +
 		"The rollback of a deletion by its request, by its actor or with cascade also restores the referrers that were deleted with the object. " +
 		"One rollback of its request undoes the merge of a branch, also with content_only, and opens its drafts again. " +
-		"The mode fields reverts only the fields that were changed, and add, insert and remove by their inverse. It is an ordinary write, " +
-		"so it needs the rights for the reverse change, and it undoes each command whole or not at all. " +
+		"The mode fields reverts only the fields that were changed, and add, insert and remove by their inverse. " +
+		"It is an ordinary write, so it needs the rights for the reverse change. " +
+		"It undoes each command whole or not at all. " +
 		"Changes of a request or an actor are rolled back newest first, at most 500 entities per request; the response contains a cursor for the rest.",
 	Route:  "POST /v1/rollbacks",
 	Access: op.Anyone("rollback").InBranches(op.OwnObjects),
@@ -138,20 +141,23 @@ var Create = op.NewCommand(Rollbacks, op.Spec[CreateInput, Outcome]{
 		in.At, in.RequestID = NormalizeAt(in.At), strings.TrimSpace(in.RequestID)
 		return nil
 	},
-	Validate: func(in *CreateInput) *fault.Fault { return in.validate() },
-	Prepare:  func(env op.Env, in *CreateInput) (string, error) { return "", in.prepare(env) },
-	Explain:  (*Outcome).Explain,
-	Options:  []op.Option{op.OnRecords(checkRollback), op.WithTested(Tested[CreateInput])},
-	Frozen:   op.Reverts,
+	Validate:   func(in *CreateInput) *fault.Fault { return in.validate() },
+	Prepare:    func(env op.Env, in *CreateInput) (string, error) { return "", in.prepare(env) },
+	NeedsBasis: func(v *op.View, in any) bool { return in.(CreateInput).Mode == Fields && objects.SealingOf(v).On },
+	Explain:    (*Outcome).Explain,
+	Options:    []op.Option{op.OnRecords(checkRollback), op.WithTested(Tested[CreateInput])},
+	Frozen:     op.Reverts,
 }, func(tx *op.Tx, in CreateInput) (Outcome, error) {
 	return execute(tx, request{CreateInput: in})
 })
 
-const oneSelection = "specify either entry_id, or target and at, or request_id, or actor_id and since, or scope_id and since"
+const oneSelection = "specify either entry_id, or target and at, or request_id, or actor_id and since, " +
+	"or scope_id and since"
 
 func (in *CreateInput) validate() *fault.Fault {
 	named := 0
-	for _, given := range [...]bool{in.EntryID != "", in.Target != "", in.RequestID != "", in.ActorID != "", in.selectsScope()} {
+	selections := [...]bool{in.EntryID != "", in.Target != "", in.RequestID != "", in.ActorID != "", in.selectsScope()}
+	for _, given := range selections {
 		if given {
 			named++
 		}

@@ -23,7 +23,7 @@ type fieldStep struct {
 	// revert is set for an object that is not a file. isRestored reports that its restore has run before the step.
 	revert     *objects.Revert
 	isRestored bool
-	// keepsLater and keptHidden are for reversal.Entries and reversal.KeptHidden.
+	// keepsLater and keptHidden are for reversal.KeptLater and reversal.KeptHidden.
 	keepsLater, keptHidden bool
 }
 
@@ -36,13 +36,13 @@ var (
 		"changes; undo them first, or delete the object")
 	partlyHidden = fault.Reason("field-partly-hidden", "the change has replaced a list or an object with parts that are "+
 		"hidden from you; ask a principal that reads all fields")
-	tooManyVersions = fault.Reason("field-too-many-versions", "the object has too many later versions to find out whether "+
-		"the field was set since; reverse the change with object.modify")
+	tooManyVersions = fault.Reason("field-too-many-versions", "the object has too many later versions to find out "+
+		"whether the field was set since; reverse the change with object.modify")
 	revertTooLarge = fault.Reason("field-too-large", "the earlier values and the later changes together would make the "+
 		"content too large; remove fields first")
 	needsHistory = fault.Reason("rollback-needs-history", "the mode fields compares the versions of the object, which "+
 		"you or your key cannot read; ask a principal that can")
-	hiddenStay = fault.Reason("rollback-hidden-stay", "some fields are hidden from you, so any changes of those stay; a "+
+	hiddenStay = fault.Reason("rollback-hidden-stay", "some fields are hidden from you, so any changes of them stay; a "+
 		"principal that reads all fields can undo this rollback, and then repeat it")
 	hiddenWereKept = fault.Reason("rollback-hidden-kept", "an earlier rollback of some skipped changes left out the "+
 		"fields that were hidden from its caller; to revert those too, undo that rollback, and repeat this one")
@@ -50,8 +50,12 @@ var (
 
 // obstacles has the reason for each objects.Obstacle.
 var obstacles = [...]string{
-	objects.FieldChanged: fieldChanged, objects.StandingChanged: standingChanged, objects.ChangedSinceStart: changedSinceStart,
-	objects.PartlyHidden: partlyHidden, objects.TooManyVersions: tooManyVersions, objects.TooLarge: revertTooLarge,
+	objects.FieldChanged:      fieldChanged,
+	objects.StandingChanged:   standingChanged,
+	objects.ChangedSinceStart: changedSinceStart,
+	objects.PartlyHidden:      partlyHidden,
+	objects.TooManyVersions:   tooManyVersions,
+	objects.TooLarge:          revertTooLarge,
 }
 
 // admitObject is admit for an object or a file.
@@ -179,16 +183,20 @@ func (r *rollback) revertedChanges(c *command) (changes []objects.RevertedChange
 
 	past := func(revision uint64, read func(state.View)) { read(r.tx.Past(revision)) }
 	for _, t := range targets {
-		keepsHolder := r.contentOnly && !slices.ContainsFunc(entries[t], func(e *chain.Entry) bool { return partOf(e) == mergedObject })
+		promotes := slices.ContainsFunc(entries[t], func(e *chain.Entry) bool { return partOf(e) == mergedObject })
+		keepsHolder := r.contentOnly && !promotes
 		changes = append(changes, changeIn(r.tx, past, r.reverts[t.id], entries[t], keepsHolder))
 	}
 
 	return changes, targets
 }
 
-// changeIn returns the effect of one command on an object, given its entries about it. past reads an earlier revision.
+// pastReader calls read with the state at an earlier revision.
+type pastReader func(revision uint64, read func(state.View))
+
+// changeIn returns the effect of one command on an object, given its entries about it.
 func changeIn(
-	v state.View, past func(revision uint64, read func(state.View)), revert *objects.Revert, entries []*chain.Entry, keepsHolder bool,
+	v state.View, past pastReader, revert *objects.Revert, entries []*chain.Entry, keepsHolder bool,
 ) objects.RevertedChange {
 	e := entries[0]
 	isUpdate := len(entries) == 1 && e.Action == "update" && fact(e, objects.FactOriginal) == ""
@@ -215,8 +223,8 @@ func (r *rollback) warnOfHidden() {
 	}
 }
 
-// mayKeepHidden reports whether the entries of a step can have changed paths that are hidden from the caller. Its own
-// changes, and those of its agents, cannot if the paths were hidden from it then.
+// mayKeepHidden reports whether the entries of a step can have changed paths that are hidden from the caller. The
+// changes of the caller and its agents cannot if the paths were hidden from it then.
 func (r *rollback) mayKeepHidden(s *step) bool {
 	if !s.revert.IsMasked() || !s.revert.Updates() {
 		return false

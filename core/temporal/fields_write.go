@@ -66,8 +66,17 @@ func (r *rollback) writeRevert(s *step, was *op.EntityState) error {
 		return err
 	}
 
+	// A step without an effect still marks its entries as undone, so it needs a right.
 	if !revert.Restores() && !revert.Updates() && !revert.Moves() && !revert.Deletes() {
-		return r.checkReleasedRights(s) // the step still marks its entries as undone
+		if s.before.Ended {
+			return r.requireWrite(s, objects.Restore.Operation, objects.RestoreInput{ID: s.id})
+		}
+
+		if slices.ContainsFunc(s.entries, func(e *chain.Entry) bool { return changesHolder(e.Action) }) {
+			return r.checkReleasedRights(s)
+		}
+
+		return r.requireWrite(s, objects.Delete.Operation, objects.DeleteInput{ID: s.id})
 	}
 
 	if err := r.checkEnd(s); err != nil {
@@ -159,8 +168,8 @@ func (r *rollback) requireWrite(s *step, o *op.Operation, in any) error {
 	return nil
 }
 
-var lacksWrite = fault.Reason("rollback-needs-write", "you cannot make the reverse change yourself, so you cannot undo "+
-	"this one; ask a principal that can")
+var lacksWrite = fault.Reason("rollback-needs-write", "you cannot make the reverse change yourself, "+
+	"so you cannot undo this one; ask a principal that can")
 
 // refusalOfWrite returns the error for a caller that has neither the right to the reverse change nor to a rollback. The
 // caller can see the entry, so the object is not reported as missing.
@@ -198,7 +207,8 @@ func (r *rollback) checkRollbackRules(s *step) error {
 		d = decision(r.tx.CheckRules("rollback", op.Scope(s.before.ScopeID)))
 	}
 
-	if d.DeniedBy == "" || !slices.ContainsFunc(s.entries, func(e *chain.Entry) bool { return !r.actsAsOrgOwner(s.target, e) }) {
+	isBound := func(e *chain.Entry) bool { return !r.actsAsOrgOwner(s.target, e) }
+	if d.DeniedBy == "" || !slices.ContainsFunc(s.entries, isBound) {
 		return nil
 	}
 

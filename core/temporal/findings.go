@@ -16,7 +16,8 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
-// The node that receives a rollback adds the findings of this file. They can name paths, which a stored result must not.
+// The node that receives a rollback adds the findings of this file. They can name paths, which a stored result must
+// not.
 
 // maxConflictFindings is the number of objects whose conflicts get a finding.
 const maxConflictFindings = 20
@@ -91,7 +92,8 @@ func entriesOf(v *op.View, lists ...[]urn.ID) (entries []*chain.Entry) {
 func splitsCommand(v *op.View, in *CreateInput, out *Outcome) bool {
 	undone := entriesOf(v, out.RolledBack, out.WouldRollback)
 	denied := entriesOf(v, out.Denied, out.WouldDeny)
-	isUndone, isDenied := map[uint64]bool{}, map[uint64]bool{}
+	isUndone := map[uint64]bool{}
+	isDenied := map[uint64]bool{}
 	for _, e := range undone {
 		isUndone[e.Sequence] = true
 	}

@@ -32,8 +32,9 @@ func (r *rollback) recordStep(s *step) *reversal {
 		From: r.sizeAt(s.base), Base: s.base, By: r.tx.Caller.ID, ByActor: r.tx.Delegate(), At: r.tx.Time(), Reason: r.in.Reason, KeptOwner: s.keptOwner,
 	}
 
-	if s.keepsLater {
+	if r.listsEntries(s, row) {
 		row.Entries = slicesx.Map(s.entries, func(e *chain.Entry) uint64 { return e.Sequence })
+		row.KeptLater = s.keepsLater
 	}
 
 	row.KeptHidden = s.keptHidden
@@ -86,6 +87,22 @@ func (r *rollback) recordStep(s *step) *reversal {
 
 	reversals.Insert(r.tx.Tx, row)
 	return row
+}
+
+// listsEntries reports whether the range of a row has entries that its step has not undone. In the mode fields, an
+// earlier rollback in that range can still be undone alone.
+func (r *rollback) listsEntries(s *step, row *reversal) bool {
+	if r.in.Mode != Fields || s.isReferrer || s.isFollower {
+		return false
+	}
+
+	if s.keepsLater {
+		return true
+	}
+
+	earlier, found := s.newest(r.tx, newestEntry)
+
+	return found && earlier.Sequence > row.From
 }
 
 // report adds a rollback to the outcome.

@@ -35,9 +35,11 @@ func (r *rollback) planRestore() error {
 	if err != nil {
 		return err
 	}
+
 	if t.entity.Name == op.EntityScope && feature.FieldUndo.Enabled(r.tx) {
 		r.warnings = append(r.warnings, objectsStay)
 	}
+
 	base, f := parseRevision(r.view, r.in.At, "/at", state.ParseLoggedTime)
 	if f != nil {
 		return f

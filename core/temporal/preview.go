@@ -48,12 +48,15 @@ func (r *rollback) checkPreview() error {
 	if !ok {
 		return changed
 	}
+
 	if r.in.Mode == Fields {
 		return r.checkPreviewedCommands(e, changed)
 	}
+
 	if r.cascadesFurther(e.Revision) {
 		return changed
 	}
+
 	then, before := r.tx.Past(e.Revision), r.tx.Past(r.tx.Revision()-1)
 	state.Charge(r.tx, len(r.done)*conflictWork)
 	for i, s := range r.done {

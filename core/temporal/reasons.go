@@ -19,8 +19,8 @@ var (
 
 var filesStay = fault.Reason("rollback-files-stay", "the files of the object stay as they are; roll back each file by its own ID")
 
-var objectsStay = fault.Reason("rollback-objects-stay", "this restores only the settings of the scope, and changes none of "+
-	"its objects; to put those back, use scope_id with since and the mode fields")
+var objectsStay = fault.Reason("rollback-objects-stay", "this restores only the settings of the scope, and "+
+	"changes none of its objects; to put those back, use scope_id with since and the mode fields")
 
 // Released reasons that are composed of parts, or that several layers use for their entities.
 var (

@@ -86,7 +86,7 @@ func (s *selector) followsRoot(e *chain.Entry) bool {
 	if !known {
 		if sequence, found := audit.SequenceOf(s.view.Now, e.ParentTraceID); found {
 			root, _ := audit.EntryAt(s.view.Now, sequence)
-			follows = s.sees(root)
+			follows = s.sees(root) && (!s.in.selectsScope() || s.inScope(root))
 		}
 		s.seenRoots[e.ParentTraceID] = follows
 	}

@@ -32,11 +32,12 @@ type reversal struct {
 	// KeptOwner reports that the owner at Base was not restored, so transfers in the range remain in
 	// effect.
 	KeptOwner bool `cbor:"12,keyasint,omitempty"`
-	// Entries are set if the rollback has kept later changes. It then undid only these entries, newest first, and is an
-	// ordinary change for all others.
+	// Entries, if set, replace the range: the rollback undid only these, newest first.
 	Entries []uint64 `cbor:"13,keyasint,omitempty"`
 	// KeptHidden reports that the undone changes may remain at paths that were hidden from the caller.
 	KeptHidden bool `cbor:"14,keyasint,omitempty"`
+	// KeptLater reports that the result is not the content of Base. For the mode strict, it is then an ordinary change.
+	KeptLater bool `cbor:"15,keyasint,omitempty"`
 	// ByActor is the agent that acted for By, if any.
 	ByActor urn.ID `cbor:"20,keyasint,omitempty"`
 }
@@ -84,11 +85,11 @@ const maxSteps = 1000
 
 // eachInEffect calls fn for the rollbacks of an entity that are in effect, newest first. Changes
 // between the Sequence of one and the From of the previous call are in effect today; all others
-// were undone. It omits the rollbacks with Entries, and stops when fn returns false.
+// were undone. It omits the rollbacks with KeptLater, and stops when fn returns false.
 func (t target) eachInEffect(v state.View, upto uint64, fn func(r *reversal) (on bool)) *fault.Fault {
 	for range maxSteps {
 		r, ok := t.newest(v, upto)
-		if ok && r.Entries != nil {
+		if ok && r.KeptLater {
 			upto = r.Sequence - 1
 			continue
 		}

@@ -28,12 +28,6 @@ type Selection struct {
 	Sequences  []uint64 `json:"sequences" doc:"the sequence numbers of the entries, newest first"`
 	NextCursor string   `json:"next_cursor,omitempty" doc:"cursor for the next changes"`
 	Remaining  uint64   `json:"remaining,omitempty" doc:"the number of entries that are left"`
-
-	// The rest is for the mode fields.
-	AheadUpto uint64   `json:"ahead_upto,omitempty" op:"schema=4,since=13" doc:"the entries up to this one belong to later calls, which get those that this one does not undo"`
-	Outside   []uint64 `json:"outside,omitempty" op:"schema=4,since=13" doc:"entries of the selected commands that the selection omits"`
-	TooLarge  []uint64 `json:"too_large,omitempty" op:"schema=4,since=13" doc:"the selected entries whose commands do not fit into one call"`
-	Unchecked []uint64 `json:"unchecked,omitempty" op:"schema=4,since=13" doc:"in a dry run, the selected entries whose undo builds on an earlier call"`
 }
 
 // Limits of one call that rolls back the changes of a request or an actor.
@@ -56,7 +50,8 @@ func (in *CreateInput) selects() bool {
 
 // selectsScope reports whether the input selects all changes of the objects in a scope or an organization.
 func (in *CreateInput) selectsScope() bool {
-	return in.ScopeID != "" && in.Since != 0 && in.RequestID == "" && in.ActorID == "" && in.EntryID == "" && in.Target == ""
+	return in.ScopeID != "" && in.Since != 0 && in.RequestID == "" && in.ActorID == "" && in.EntryID == "" &&
+		in.Target == ""
 }
 
 // isStep reports whether the call is one of several that roll back a selection.
@@ -73,6 +68,11 @@ func (in *CreateInput) prepare(env op.Env) error {
 		if in.selectsScope() && !feature.FieldUndo.Enabled(v) {
 			return fault.InvalidInput("/scope_id", "one-of", "scope_id needs request_id or actor_id below feature level 13")
 		}
+
+		if in.Mode == Fields && in.selects() {
+			in.Commands = &SelectedCommands{}
+		}
+
 		if in.AllData {
 			return in.prepareAllData(v)
 		}
@@ -212,7 +212,9 @@ func (s *selector) walk(before uint64, visit func(e *chain.Entry) (on bool)) {
 
 // filter returns the conditions of the selection that the index can test.
 func (s *selector) filter() audit.Filter {
-	f := audit.Filter{RequestID: s.in.RequestID, ActorID: s.in.ActorID, Outcome: chain.OK, Since: s.in.Since, Until: s.in.Until}
+	f := audit.Filter{
+		RequestID: s.in.RequestID, ActorID: s.in.ActorID, Outcome: chain.OK, Since: s.in.Since, Until: s.in.Until,
+	}
 	if s.in.selectsScope() {
 		f.Entity = op.EntityObject
 	}
@@ -255,6 +257,7 @@ func (s *selector) add(e *chain.Entry) {
 	if !s.matches(e) {
 		return
 	}
+
 	t := s.targetOf(e)
 	c := s.newest[t]
 	if c != nil && len(c.sequences) == maxLooked {

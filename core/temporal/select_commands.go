@@ -17,8 +17,8 @@ import (
 // In the mode fields, a call takes the next commands in the order of the trail, newest first. So it reads only its own
 // entries, and each state between two calls has existed before, apart from the changes that stay.
 //
-// An object with many changes would then be written by many calls. So a call also takes its older updates ahead, as long
-// as they have changed nothing else. If that fails, a later call gets them in their turn.
+// An object with many changes would then be written by many calls. So a call also takes its older updates ahead, as
+// long as they have changed nothing else. If that fails, a later call gets them in their turn.
 
 // Limits of one call in the mode fields.
 const (
@@ -29,6 +29,14 @@ const (
 	// maxPassed is the number of entries after which a call ends although it has room.
 	maxPassed = 10 * maxSelected
 )
+
+// SelectedCommands completes a Selection in the mode fields.
+type SelectedCommands struct {
+	AheadUpto uint64   `json:"ahead_upto,omitempty" doc:"the entries up to this one belong to later calls, which get those that this one does not undo"`
+	Outside   []uint64 `json:"outside,omitempty" doc:"entries of the selected commands that the selection omits"`
+	TooLarge  []uint64 `json:"too_large,omitempty" doc:"the selected entries whose commands do not fit into one call"`
+	Unchecked []uint64 `json:"unchecked,omitempty" doc:"in a dry run, the selected entries whose undo builds on an earlier call"`
+}
 
 // commandPage is the selection of one call.
 type commandPage struct {
@@ -47,7 +55,8 @@ type commandPage struct {
 type pageEntity struct {
 	// isTaken reports that the call has one of its entries.
 	isTaken bool
-	// In a later call of a dry run, isEarlier reports that an earlier one had the entity, and ahead has the entries that it took.
+	// In a later call of a dry run, isEarlier reports that an earlier one had the entity, and ahead has the entries
+	// that it took.
 	isEarlier bool
 	ahead     map[uint64]bool
 }
@@ -83,7 +92,7 @@ func (s *selector) nextCommands(at position) *Selection {
 
 	slices.SortFunc(p.out.Sequences, func(a, b uint64) int { return cmp.Compare(b, a) })
 	if next != 0 {
-		p.out.AheadUpto = next
+		s.in.Commands.AheadUpto = next
 		p.out.NextCursor = position{before: at.before, upto: next}.String()
 	}
 
@@ -91,13 +100,16 @@ func (s *selector) nextCommands(at position) *Selection {
 }
 
 func (s *selector) newPage(at position) *commandPage {
+	*s.in.Commands = SelectedCommands{}
+
 	return &commandPage{
 		selector: s, at: at, out: &Selection{Sequences: []uint64{}},
 		taken: map[uint64]bool{}, entities: map[target]*pageEntity{}, looks: map[target]*lookback{},
 	}
 }
 
-// fill takes commands until the call is full, and returns the sequence with which the next call begins; 0 if none is left.
+// fill takes commands until the call is full, and returns the sequence with which the next call begins; 0 if none is
+// left.
 func (p *commandPage) fill(takesAhead bool) (next uint64) {
 	var pending []*chain.Entry // the selected entries of one revision
 	flush := func() bool {
@@ -154,7 +166,7 @@ func (p *commandPage) separable(entries []*chain.Entry) (parts [][]*chain.Entry)
 		last[keys[i]] = i
 	}
 
-	first, end := 0, 0
+	var first, end int
 	for i := range entries {
 		end = max(end, last[keys[i]])
 		if i == end {
@@ -286,14 +298,17 @@ func (p *commandPage) take(entries []*chain.Entry, takesAhead bool) bool {
 	if added.entities > maxInCommand || added.entries > maxLooked {
 		entries = entries[:1]
 		added = load{entries: 1}
-		p.out.TooLarge = append(p.out.TooLarge, entries[0].Sequence)
+		p.in.Commands.TooLarge = append(p.in.Commands.TooLarge, entries[0].Sequence)
 	}
 
 	p.used = p.used.plus(added)
+	isEarlier := func(e *chain.Entry) bool { return p.entityOf(p.targetOf(e)).isEarlier }
+	isUnchecked := slices.ContainsFunc(entries, isEarlier) || (p.in.DryRun && p.in.Cursor != "" && isCascaded)
 	for _, e := range entries {
 		known := p.entityOf(p.targetOf(e))
-		if known.isEarlier || (p.in.DryRun && p.in.Cursor != "" && isCascaded) {
-			p.out.Unchecked = append(p.out.Unchecked, e.Sequence)
+		if isUnchecked {
+			known.isEarlier = true // its older changes build on this one
+			p.in.Commands.Unchecked = append(p.in.Commands.Unchecked, e.Sequence)
 		}
 
 		known.isTaken = true
@@ -377,7 +392,7 @@ func (p *commandPage) findOutside(e *chain.Entry) {
 			return true
 		}
 
-		p.out.Outside = append(p.out.Outside, other.Sequence)
+		p.in.Commands.Outside = append(p.in.Commands.Outside, other.Sequence)
 
 		return false
 	})

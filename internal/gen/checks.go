@@ -41,8 +41,8 @@ var changeRows = []changeRow{
 	{change.Rollback, change.Restore, "of a deletion", true},
 	{change.Rollback, change.Enter, "that promotes an object again", true},
 	{change.Rollback, change.Transfer, "of a transfer or a promotion", false},
-	{change.Undo, change.Update, "a rollback in the mode `fields`; an editor rolls back its own request, or an edit of its agent", true},
-	{change.Undo, change.Delete, "a rollback of a creation in the mode `fields`; an editor rolls back its own or its agent's upload", true},
+	{change.Undo, change.Update, "the mode `fields`; an editor rolls back its own or its agent's edit", true},
+	{change.Undo, change.Delete, "the same for a creation, or for the upload of a file", true},
 	{change.Cleanup, change.Delete, "`offer.decline`, retention rules, erasures", true},
 	{change.Cleanup, change.Transfer, "`offer.decline`, if a rule can deny the previous owner the deletion", false},
 	{change.Cleanup, change.Purge, "`object.purge`, retention rules, erasures", true},
@@ -79,7 +79,9 @@ const exemptions = "\n## Exemptions\n\n" +
 	"| `object.cascade` | rules for the deleter, hooks | The owner of a referrer has accepted its deletion by referring. The rules for that owner apply. |\n" +
 	"| `erasure.step`, `retention.step` | rules, hooks | The cluster cannot handle a refusal. Holds stop both, and retain_until stops retention rules. |\n" +
 	"| `connector.receive` | contracts, hooks | A partner cannot handle a refusal. The rules of the connector apply. |\n" +
-	"| `rollback.create`, `object.restore`, `environment.restore` | contracts | The data were valid when they were written. Data from before an adoption, an editor's undo and the mode `fields` are checked. |\n" +
+	"| `rollback.create`, `object.restore`, `environment.restore` | contracts | " +
+	"The data were valid when they were written. " +
+	"Data from before an adoption, an editor's undo and the mode `fields` are checked. |\n" +
 	"| `org.adopt` by an owner of the organization | contracts, hooks | The owners can remove both, and must be able to take over the objects that exist. |\n" +
 	"| `tuple.create` by a holder of the permission for it | rules, redaction | The application grants this access. Rules that deny `tuple_create` apply. |\n" +
 	"| `invitation.accept` | redaction | It was checked for the author of the invitation. |\n" +

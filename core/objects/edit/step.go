@@ -54,8 +54,8 @@ func (s Step) Inverse() Step {
 	return inverse
 }
 
-// Apply returns a value after the step, in the form of canon.ParseObjects. A missing value is nil, and counts as 0 or as
-// an empty list. It returns false if the value has another kind, or if the sum is too long.
+// Apply returns a value after the step, in the form of canon.ParseObjects. A missing value is nil, and counts as 0 or
+// as an empty list. It returns false if the value has another kind, or if the sum is too long.
 func (s Step) Apply(value *canon.Value) (*canon.Value, bool) {
 	if s.Added != "" {
 		number, isNumber := numberIn(value)

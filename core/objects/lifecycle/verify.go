@@ -14,6 +14,7 @@ func Verify(v state.View, id urn.ID, number uint64) (problem string) {
 	if h == nil || !ok {
 		return ""
 	}
+
 	_, hasKey := objects.WrappedKey(v, string(id))
 	removed := h.ErasedAt != 0 && !removals.Has(v, removals.Key(h.ErasedAt, id)) && (!h.IsFile() || !removals.Has(v, removals.Key(h.ErasedAt, h.ParentID)))
 	_, hasDraft := objects.AnyDraftOf(v, id)

@@ -22,8 +22,8 @@ var _ = op.Declare(objects.Ops, op.Additions{
 })
 
 // ReferrersOfOthers is the conflict for an object whose deletion would cascade to the objects of others.
-var ReferrersOfOthers = fault.Reason("added-referrers", "objects of another principal refer to the object, and would be "+
-	"deleted with it; delete the object, or use the mode overwrite")
+var ReferrersOfOthers = fault.Reason("added-referrers", "objects of another principal refer to the object, "+
+	"and would be deleted with it; delete the object, or use the mode overwrite")
 
 // Preview selects the referrers that matter to a caller before a deletion. The zero value selects all that the caller can read.
 type Preview struct {

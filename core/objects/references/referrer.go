@@ -211,8 +211,8 @@ func (r *referrer) binding(v state.View, target *objects.Header, onDelete string
 // takesPart reports whether on_delete concerns an object, as a referrer or as a target.
 func takesPart(h *objects.Header) bool { return h.HomeID == "" && !h.IsImport() && !h.IsFile() }
 
-// Release removes an object from the index, so that a rollback can delete objects which restrict each other. The command
-// must then delete the object, or be undone.
+// Release removes an object from the index, so that a rollback can delete objects which restrict each other. The
+// command must then delete the object, or be undone.
 func Release(tx *op.Tx, id urn.ID) {
 	h, exists := objects.Find(tx, id)
 	if !exists || !inUse(tx) {

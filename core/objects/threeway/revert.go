@@ -118,7 +118,8 @@ func (u *Reverter) parse(data []byte) canon.Value {
 // invert makes the merge apply the inverse of a step to the live value. A value that has not changed since returns as
 // it was, so a list keeps its order. If the inverse does not apply, the path conflicts.
 func (u *Reverter) invert(s edit.Step, all *versions, out *Reverted) {
-	after, live := at(all.base, s.Path), at(all.original, s.Path)
+	after := at(all.base, s.Path)
+	live := at(all.original, s.Path)
 	if equal(after, live) {
 		out.Steps = append(out.Steps, s.Inverse())
 		return
@@ -147,7 +148,8 @@ func (u *Reverter) invert(s edit.Step, all *versions, out *Reverted) {
 func withAddedMaps(path []string, all versions, added *[][]string) canon.Value {
 	var maps []canon.Member
 	for _, m := range all.base.Members {
-		before, live := member(all.draft, m.Name), member(all.original, m.Name)
+		before := member(all.draft, m.Name)
+		live := member(all.original, m.Name)
 		if m.Value.Kind != canon.Object || !isMap(live) || (before != nil && !isMap(before)) {
 			continue
 		}
@@ -169,7 +171,9 @@ func (u *Reverter) keepHidden(path []string, whole, seen, result canon.Value) (c
 	kept := canon.Value{Kind: canon.Object}
 	for _, name := range names(whole, result) {
 		inner := append(slices.Clip(path), name)
-		value, was, is := member(whole, name), member(seen, name), member(result, name)
+		value := member(whole, name)
+		was := member(seen, name)
+		is := member(result, name)
 		switch {
 		case equal(was, is):
 		case isMap(value) && (is == nil || isMap(is)) && u.hides(inner):
