@@ -140,14 +140,12 @@ func mustCommit(tx *op.Tx, c *Mutation) {
 func (c *Mutation) seal(tx *op.Tx) (err error) {
 	switch {
 	case c.computed && c.from != nil:
+		c.noteUpdate(tx)
 		c.version = c.from
 	case c.from != nil:
 		c.version, err = c.After.copyVersion(tx, c.from, c.reason)
 	case c.Written():
-		if tx.Rehearsal != nil && c.Before != nil && !tx.CreatedID(c.After.ID) {
-			r := rehearsedIn(tx.Rehearsal)
-			r.updated = append(r.updated, c.After.ID)
-		}
+		c.noteUpdate(tx)
 		c.version, err = c.After.newEditedVersion(tx, c.Content, c.reason, c.edit)
 	case c.Effect == change.Delete:
 		var s sealed
@@ -155,6 +153,14 @@ func (c *Mutation) seal(tx *op.Tx) (err error) {
 		c.sealedReason = s.Reason
 	}
 	return err
+}
+
+// noteUpdate adds a stored object to the result of UpdatedIn.
+func (c *Mutation) noteUpdate(tx *op.Tx) {
+	if tx.Rehearsal != nil && c.Before != nil && !tx.CreatedID(c.After.ID) {
+		r := rehearsedIn(tx.Rehearsal)
+		r.updated = append(r.updated, c.After.ID)
+	}
 }
 
 // recorded reports whether the change has an audit entry of its own. A rollback records all entities that it restores, the receipt of

@@ -82,10 +82,30 @@ func (r *rollback) referrersOf(s *step) (referrers []*objects.Header, isKept boo
 		state.Charge(r.tx, len(r.reasons))
 		isDenied := slices.ContainsFunc(r.reasons, func(why Reason) bool { return why.TargetID == h.ID })
 
-		return isDenied || (comparesWork && h.IsWorkOfOthers(search))
+		return isDenied || (comparesWork && h.IsWorkOfOthers(search) && !r.isBackAt(h.ID, oldest.Revision))
 	}
 
 	return referrers, (more && r.in.Mode == Fields && !s.undoesRollback()) || slices.ContainsFunc(referrers, keeps), nil
+}
+
+// isBackAt reports whether this call and earlier rollbacks have undone all changes of an object after a revision.
+func (r *rollback) isBackAt(id urn.ID, revision uint64) bool {
+	t := target{objects.Past, id}
+	var view state.View = r.tx
+	upto := uint64(newestEntry)
+	if s := r.byID[t]; s != nil && slices.Contains(r.done, s) && !s.keepsLater {
+		if s.base <= revision {
+			return true
+		}
+
+		view = r.tx.Past(s.base)
+		upto = r.sizeAt(s.base)
+	}
+
+	state.Charge(r.tx, conflictWork)
+	alike, _ := t.unchangedSince(r.tx, revision, upto, view, true) // too many rollbacks count as a change
+
+	return alike
 }
 
 // undoesRollback reports whether the oldest entry of a step is a rollback or a restore.

@@ -428,6 +428,7 @@ func TestRollbackDeletesNoKeptReferrer(t *testing.T) {
 		c.finishCascades()
 		c.revert(c.ann, ofRequest("drop"))
 		c.has(task, fmt.Sprintf(`{"of":%q,"to":"bob"}`, project))
+		c.modify(c.ann, "undo-drop", task, `"set":{"to":"eve"}`)
 		if out := c.revert(c.ann, ofRequest("undo-drop")); len(out.Cascades) != 2 {
 			t.Errorf("undo of the undo: got the cascades %v, want both tasks", out.Cascades)
 		}
