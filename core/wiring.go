@@ -260,7 +260,10 @@ func objectChecks() objects.Wiring {
 				Unless: objects.IsUncomputed, Applies: contract.Checks, Run: checkSchemas,
 			},
 			{Name: "stores the references", Objects: returns | reentries, Since: since, Applies: contract.Applies, Run: references.Check},
-			{Name: "unique fields", Objects: writes | returns | entries | reentries, Applies: unique.Applies, Run: unique.Check},
+			{
+				Name: "unique fields", Objects: writes | returns | entries | reentries, Unless: objects.PrecedesWrite,
+				Applies: unique.Applies, Run: unique.Check,
+			},
 			{Name: "unique key", Files: returns | undoing, Run: blob.TakeKey},
 			// Hooks run last, so they see only content that satisfies the contracts.
 			{Name: "hooks before object.write", Objects: writes, Files: writes, Applies: integrations.HooksWrites, Run: integrations.CheckWrite},

@@ -39,6 +39,8 @@ type Mutation struct {
 	edit op.Text
 	// computed reports that the data are the result of an undo by field, which the object may never have had.
 	computed bool
+	// precedesWrite reports that such data follow this restore.
+	precedesWrite bool
 	// scope is the scope that a promotion shares the object into; it is only recorded.
 	scope urn.ID
 	// version is the new version and sealedReason the encrypted reason of a deletion, after seal.

@@ -1,6 +1,7 @@
 package objects
 
 import (
+	"bytes"
 	"fmt"
 	"slices"
 
@@ -108,12 +109,13 @@ func (r *Revert) Change(v state.View, before, after *Header, keepsHolder bool) R
 	for number := after.Version; number > before.Version; number-- {
 		state.Charge(v, revertWork)
 		x := versionOf(v, r.header, number)
-		if x.Origin == OriginRestore || x.Origin == OriginRebase {
+		previous := versionOf(v, r.header, number-1)
+		if x.Origin == OriginRebase || x.onlyRestores(previous) {
 			continue
 		}
 
 		c.versions = append(c.versions, x)
-		size := max(x.Size, versionOf(v, r.header, number-1).Size, current(v, r.header).Size)
+		size := max(x.Size, previous.Size, current(v, r.header).Size)
 		state.Charge(v, len(x.Edit)*stepsWork)
 		patchWork.Charge(v, size*uint64(2+len(r.masks)+len(r.renamed)))
 		if len(x.Edit) > 0 || r.renamed != nil {
@@ -122,6 +124,16 @@ func (r *Revert) Change(v state.View, before, after *Header, keepsHolder bool) R
 	}
 
 	return c
+}
+
+// onlyRestores reports whether a version has restored the object with the data of the previous one. A rollback can
+// restore it with older data.
+func (x *Version) onlyRestores(previous *Version) bool {
+	if x.Origin != OriginRestore || x.Copies != 0 {
+		return x.Origin == OriginRestore && x.Copies == previous.Number
+	}
+
+	return bytes.Equal(x.comparable(), previous.comparable())
 }
 
 // Update is Change for a command that has written some versions of an active object, and nothing else.

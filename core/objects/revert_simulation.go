@@ -28,7 +28,7 @@ const (
 	ChangedSinceStart
 	// PartlyHidden means that the revert would replace a value with hidden content.
 	PartlyHidden
-	// TooManyVersions means that the search for later sets has reached maxLaterVersions.
+	// TooManyVersions means that the search for later sets has reached maxWalkWork.
 	TooManyVersions
 	// TooLarge means that the reverted data would exceed a limit.
 	TooLarge
@@ -42,14 +42,14 @@ type Blocked struct {
 	paths [][]string
 }
 
-// maxLaterVersions is the number of versions that one plan reads to find out whether a counter or a list was set.
-const maxLaterVersions = 30_000
+// maxWalkWork limits the later versions that one plan reads to find out whether a counter or a list was set.
+const maxWalkWork = state.Budget / 2
 
 // simulation is a run of a plan on the content.
 type simulation struct {
 	source contentSource
 	copies map[*Revert]*workingCopy
-	// walked counts the versions towards maxLaterVersions.
+	// walked counts the work towards maxWalkWork.
 	walked int
 	// err is the first failure to open content.
 	err error
@@ -189,17 +189,18 @@ func (s *simulation) revertVersion(r *Revert, x *Version, next *progress) Blocke
 	return Blocked{}
 }
 
-// walk adds the steps of the versions after a number to workingCopy.since. It returns false at maxLaterVersions.
+// walk adds the steps of the versions after a number to workingCopy.since. It returns false at maxWalkWork.
 func (s *simulation) walk(h *Header, w *workingCopy, number uint64) bool {
 	for w.walked > number && s.err == nil {
-		if s.walked == maxLaterVersions {
+		if s.walked >= maxWalkWork {
 			return false
 		}
 
-		s.walked++
 		x := versionOf(s.source.view, h, w.walked)
-		state.Charge(s.source.charged, state.RecordWork+len(x.Edit)*stepsWork)
-		ReadWork.Charge(s.source.charged, x.Size)
+		work := state.RecordWork + len(x.Edit)*stepsWork + ReadWork.of(x.Size)
+		s.walked += work
+		state.Charge(s.source.charged, work)
+
 		record, err := s.source.edit(x)
 		s.fail(err)
 

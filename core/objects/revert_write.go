@@ -47,10 +47,20 @@ func (r *Revert) change(tx *op.Tx, path change.Path, effect change.Effect) *Muta
 // Restore makes the object active with its current data.
 func (r *Revert) Restore(tx *op.Tx) error {
 	c := r.change(tx, change.Rollback, change.Restore)
+	if tx.Decide("restore", op.Admin, op.Object(c.Before.ID)).Allowed {
+		if err := c.Before.checkPermitted(tx); err != nil {
+			return err
+		}
+	}
+
 	c.from = current(tx, c.Before)
+	c.precedesWrite = r.Updates()
 
 	return commit(tx, c)
 }
+
+// PrecedesWrite is a Check.Unless for a restore whose data the same undo replaces.
+func PrecedesWrite(_ *op.Tx, c *Mutation) bool { return c.precedesWrite }
 
 // Write stores the new data. With asWriter, they count as a patch of the caller. Otherwise they count as restored, as
 // for an owner of the organization, and only the schemas of the contracts apply to them.

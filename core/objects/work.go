@@ -33,7 +33,11 @@ const chargedBlock = 4 << 10
 
 // Charge charges the work on content of a size in bytes.
 func (w ContentWork) Charge(v state.View, size uint64) {
-	state.Charge(v, int(w)*(int(size/chargedBlock)*chargedBlock>>10))
+	state.Charge(v, w.of(size))
+}
+
+func (w ContentWork) of(size uint64) int {
+	return int(w) * (int(size/chargedBlock) * chargedBlock >> 10)
 }
 
 // changeWork is the price of changing one of many objects, without its rows and its content.

@@ -80,7 +80,7 @@ func (r *rollback) withRestOfCommand(all []uint64, root uint64) ([]uint64, *faul
 
 	key := keyOf(e, r.in.Split)
 	eachSibling(r.view, e, func(other *chain.Entry) bool {
-		if keyOf(other, r.in.Split) == key {
+		if keyOf(other, r.in.Split) == key || other.TargetID == e.TargetID {
 			all = append(all, other.Sequence)
 		}
 

@@ -53,6 +53,10 @@ var (
 		"use split to undo it in steps")
 	tooManyAttempts = fault.Reason("command-dependent", "too many of the selected commands depend on others that cannot "+
 		"be undone; solve the other conflicts, or select fewer changes")
+	undoneAgain = fault.Reason("rollback-undone-again", "the rollback has redone a change, which a later rollback may "+
+		"have undone again; undo the later one first")
+	partsOverlap = fault.Reason("command-overlaps", "the batch has changed one object both in a row or a rollback, and "+
+		"in another operation; use split")
 	someUnchecked = fault.Reason("rollback-unchecked", "some changes can be undone only after an earlier step of this "+
 		"rollback, so the dry run lists them without checking them")
 )
@@ -65,6 +69,7 @@ func (r *rollback) planCommands() error {
 
 	r.tx.ManyKeys = true
 	r.refuseIncomplete()
+	r.refuseOverlaps()
 	for _, c := range r.planned {
 		r.findChangesInEffect(c)
 	}
@@ -112,6 +117,21 @@ func (r *rollback) refuseIncomplete() {
 	each(s.Outside, func(c *command, _ *chain.Entry) { refuse(c, fault.RollbackConflict, restIsOutside) })
 	each(s.TooLarge, func(c *command, _ *chain.Entry) { refuse(c, fault.LimitExceeded, commandTooLarge) })
 	each(s.Unchecked, func(c *command, _ *chain.Entry) { c.isUnchecked = r.in.DryRun })
+}
+
+// refuseOverlaps refuses the parts of one command that share an entity, since each would revert the changes of both.
+func (r *rollback) refuseOverlaps() {
+	newer := map[target]*command{}
+	for _, c := range r.planned {
+		for _, change := range c.changes {
+			if other := newer[change.target]; other != nil && other != c && other.key.revision == c.key.revision {
+				c.refusal = &refusal{err: fault.New(fault.RollbackConflict, "%s", partsOverlap)}
+				other.refusal = c.refusal
+			}
+
+			newer[change.target] = c
+		}
+	}
 }
 
 // findChangesInEffect skips the changes of a command that are undone already, and refuses it for an obstacle of the
@@ -162,6 +182,10 @@ func (r *rollback) isUndone(c *command, change selectedChange) bool {
 	}
 
 	if by == nil {
+		if c.refusal == nil && r.lookback(change.target).mayUndoTwice(r.tx, change.Sequence) {
+			c.refusal = &refusal{change.target, (&step{target: change.target}).conflict(undoneAgain)}
+		}
+
 		return false
 	}
 
@@ -192,20 +216,28 @@ func (r *rollback) skipEnded() {
 		}
 	}
 
-	for _, c := range r.planned {
-		c.changes = slices.DeleteFunc(c.changes, func(change selectedChange) bool {
-			t := change.target
-			if t.entity != objects.Past || !created[t] || c.isUnchecked {
-				return false
-			}
+	hasEnded := func(t target) bool {
+		if t.entity != objects.Past || !created[t] {
+			return false
+		}
 
-			h := state.OrZero(objects.Find(r.tx, t.id))
-			hasEnded := h.ErasedAt != 0 || (h.Lifecycle != objects.Active && !deleted[t])
-			if hasEnded && c.isListed(r) {
+		h := state.OrZero(objects.Find(r.tx, t.id))
+
+		return h.ErasedAt != 0 || (h.Lifecycle != objects.Active && !deleted[t])
+	}
+
+	for _, c := range r.planned {
+		// A deleted object can return, so it must not keep one side of a transfer whose other side is undone.
+		changesOthers := slices.ContainsFunc(c.changes, func(change selectedChange) bool {
+			return change.target.entity == objects.Past && change.Action != "create" && !hasEnded(change.target)
+		})
+		c.changes = slices.DeleteFunc(c.changes, func(change selectedChange) bool {
+			skips := !c.isUnchecked && hasEnded(change.target) && (!changesOthers || change.Action == "create")
+			if skips && c.isListed(r) {
 				r.skip(alreadyEnded, change.Entry)
 			}
 
-			return hasEnded
+			return skips
 		})
 	}
 }

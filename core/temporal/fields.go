@@ -160,9 +160,7 @@ func (r *rollback) planReverts() error {
 }
 
 func (c *command) undoesRollback() bool {
-	return slices.ContainsFunc(c.changes, func(change selectedChange) bool {
-		return change.Action == actionRollback && change.Operation != objects.Restore.Name
-	})
+	return slices.ContainsFunc(c.changes, func(change selectedChange) bool { return isRollback(change.Entry) })
 }
 
 // revertedChanges returns the effects of a command on the objects that are undone by field, and these objects.

@@ -1,6 +1,7 @@
 package temporal
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/weir-store/weir/core/audit"
@@ -32,11 +33,7 @@ func (r *rollback) recordStep(s *step) *reversal {
 		From: r.sizeAt(s.base), Base: s.base, By: r.tx.Caller.ID, ByActor: r.tx.Delegate(), At: r.tx.Time(), Reason: r.in.Reason, KeptOwner: s.keptOwner,
 	}
 
-	if r.listsEntries(s, row) {
-		row.Entries = slicesx.Map(s.entries, func(e *chain.Entry) uint64 { return e.Sequence })
-		row.KeptLater = s.keepsLater
-	}
-
+	r.listEntries(s, row)
 	row.KeptHidden = s.keptHidden
 	facts := []fault.Member{{Name: "from_sequence", Value: row.From}, {Name: "to_sequence", Value: row.Sequence - 1}}
 	if n := len(s.entries); n > 0 {
@@ -89,20 +86,31 @@ func (r *rollback) recordStep(s *step) *reversal {
 	return row
 }
 
-// listsEntries reports whether the range of a row has entries that its step has not undone. In the mode fields, an
-// earlier rollback in that range can still be undone alone.
-func (r *rollback) listsEntries(s *step, row *reversal) bool {
+// listEntries sets the entries of a row in the mode fields, if its range has others. An earlier rollback in that range
+// can then still be undone alone.
+func (r *rollback) listEntries(s *step, row *reversal) {
 	if r.in.Mode != Fields || s.isReferrer || s.isFollower {
-		return false
-	}
-
-	if s.keepsLater {
-		return true
+		return
 	}
 
 	earlier, found := s.newest(r.tx, newestEntry)
+	if !s.keepsLater && (!found || earlier.Sequence <= row.From) {
+		return
+	}
 
-	return found && earlier.Sequence > row.From
+	row.Entries = slicesx.Map(s.entries, func(e *chain.Entry) uint64 { return e.Sequence })
+	row.HasRollbacks = slices.ContainsFunc(s.entries, isRollback)
+	row.KeptLater = s.keepsLater
+
+	// Without this, each step of a large undo would read the rows of all earlier steps.
+	if found && earlier.Entries != nil && !earlier.HasRollbacks && earlier.oldest() > row.oldest() {
+		row.Skips = cmp.Or(earlier.Skips, earlier.Sequence-1)
+	}
+}
+
+// isRollback reports whether an entry has a row of its own.
+func isRollback(e *chain.Entry) bool {
+	return e.Action == actionRollback && e.Operation != objects.Restore.Name
 }
 
 // report adds a rollback to the outcome.

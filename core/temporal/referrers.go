@@ -166,7 +166,16 @@ func (r *rollback) mayRestoreReferrers(root *chain.Entry) bool {
 	if k.Ended && (!r.in.DryRun || !r.continues) { // an earlier call of a dry run has not restored it
 		return false
 	}
-	return !slices.Contains(r.denied, root.ID) && r.checkRights(t, root) == nil
+
+	if slices.Contains(r.denied, root.ID) {
+		return false
+	}
+
+	if r.in.Mode == Fields && op.Require(objects.Restore.Operation, r.view, objects.RestoreInput{ID: t.id}) == nil {
+		return true
+	}
+
+	return r.checkRights(t, root) == nil
 }
 
 // referrerPage is the part of a call that restores referrers.

@@ -1,6 +1,7 @@
 package temporal
 
 import (
+	"cmp"
 	"iter"
 
 	"github.com/weir-store/weir/core/audit"
@@ -38,9 +39,16 @@ type reversal struct {
 	KeptHidden bool `cbor:"14,keyasint,omitempty"`
 	// KeptLater reports that the result is not the content of Base. For the mode strict, it is then an ordinary change.
 	KeptLater bool `cbor:"15,keyasint,omitempty"`
+	// Skips is the number of audit entries in which a search for an entry before all Entries continues. The rollbacks in
+	// between list only later entries, none of which is a rollback. HasRollbacks reports that one of Entries is.
+	Skips        uint64 `cbor:"16,keyasint,omitempty"`
+	HasRollbacks bool   `cbor:"17,keyasint,omitempty"`
 	// ByActor is the agent that acted for By, if any.
 	ByActor urn.ID `cbor:"20,keyasint,omitempty"`
 }
+
+// oldest returns the first of the listed entries.
+func (r *reversal) oldest() uint64 { return r.Entries[len(r.Entries)-1] }
 
 var reversals = state.TableOn(key.Reversal, func(r *reversal) []any { return []any{r.Entity, string(r.ID), r.Sequence} })
 
@@ -85,14 +93,10 @@ const maxSteps = 1000
 
 // eachInEffect calls fn for the rollbacks of an entity that are in effect, newest first. Changes
 // between the Sequence of one and the From of the previous call are in effect today; all others
-// were undone. It omits the rollbacks with KeptLater, and stops when fn returns false.
+// were undone. It stops when fn returns false.
 func (t target) eachInEffect(v state.View, upto uint64, fn func(r *reversal) (on bool)) *fault.Fault {
 	for range maxSteps {
 		r, ok := t.newest(v, upto)
-		if ok && r.KeptLater {
-			upto = r.Sequence - 1
-			continue
-		}
 		if !ok || !fn(r) {
 			return nil
 		}
@@ -119,6 +123,8 @@ type lookback struct {
 	steps int
 	// listed has the rollback with Entries that undid an entry, for those that were read and are in effect.
 	listed map[uint64]*reversal
+	// oldestListed is the first of these entries; 0 if there is none.
+	oldestListed uint64
 	// isUndone reports that the current call undoes at.
 	isUndone bool
 }
@@ -132,7 +138,7 @@ func (l *lookback) undoneBy(v state.View, sequence uint64, action string) (*reve
 		if l.steps == maxSteps {
 			return nil, tooManyRollbacks()
 		}
-		l.advance(v)
+		l.advance(v, sequence)
 	}
 
 	if by := l.listed[sequence]; by != nil {
@@ -146,13 +152,19 @@ func (l *lookback) undoneBy(v state.View, sequence uint64, action string) (*reve
 	return l.at, nil
 }
 
-// advance reads the rollback before the current one.
-func (l *lookback) advance(v state.View) {
+// advance reads the next rollback that can concern an entry.
+func (l *lookback) advance(v state.View, wanted uint64) {
+	if l.at != nil && l.at.Skips != 0 && wanted < l.at.oldest() {
+		l.upto = l.at.Skips
+	}
+
 	if l.at != nil && l.at.Entries != nil && l.listed[l.at.Sequence] == nil && !l.isUndone {
 		state.Charge(v, len(l.at.Entries)*state.StepWork)
 		for _, sequence := range l.at.Entries {
 			l.listed[sequence] = l.at
 		}
+
+		l.oldestListed = min(cmp.Or(l.oldestListed, newestEntry), l.at.oldest())
 	}
 
 	l.isUndone = false
@@ -170,6 +182,22 @@ func (l *lookback) advance(v state.View) {
 	if l.at.Entries != nil || l.listed[l.at.Sequence] != nil { // it has no range, or is undone itself
 		l.upto = l.at.Sequence - 1
 	}
+}
+
+// mayUndoTwice reports whether the undo of a rollback, which is in effect, could revert a change a second time. That is
+// so if the rollback has redone the change, and a later one has undone it again.
+func (l *lookback) mayUndoTwice(v state.View, sequence uint64) bool {
+	if l.at == nil || l.at.Sequence != sequence || l.oldestListed == 0 || l.oldestListed > l.at.From {
+		return false
+	}
+
+	if l.at.Entries != nil {
+		return l.at.HasRollbacks
+	}
+
+	earlier, found := l.newest(v, sequence-1)
+
+	return found && earlier.Sequence > l.at.From
 }
 
 // undo marks an entry as undone. If it is a rollback, the changes that it undid are in effect again.
@@ -193,7 +221,8 @@ func (t target) unchangedSince(tx *op.Tx, after, upto uint64, view state.View, c
 			return false
 		}
 		// Within one call, changes before and after the rollback cannot be distinguished.
-		alike = r.Revision < tx.Revision() && (contentOnly || !r.KeptOwner) && unchanged(tx.Past(r.Revision), view)
+		restoresBase := !r.KeptLater && (contentOnly || !r.KeptOwner)
+		alike = r.Revision < tx.Revision() && restoresBase && unchanged(tx.Past(r.Revision), view)
 		if alike {
 			view = tx.Past(r.Base)
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/weir-store/weir/core/objects/references"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
 )
 
 // In the mode fields, a call takes the next commands in the order of the trail, newest first. So it reads only its own
@@ -161,14 +162,16 @@ func (p *commandPage) fill(takesAhead bool) (next uint64) {
 func (p *commandPage) separable(entries []*chain.Entry) (parts [][]*chain.Entry) {
 	keys := make([]commandKey, len(entries))
 	last := map[commandKey]int{}
+	lastAbout := map[urn.ID]int{}
 	for i, e := range entries {
 		keys[i] = keyOf(e, p.in.Split)
 		last[keys[i]] = i
+		lastAbout[e.TargetID] = i
 	}
 
 	var first, end int
-	for i := range entries {
-		end = max(end, last[keys[i]])
+	for i, e := range entries {
+		end = max(end, last[keys[i]], lastAbout[e.TargetID])
 		if i == end {
 			parts = append(parts, entries[first:i+1])
 			first = i + 1

@@ -1,6 +1,7 @@
 package edit
 
 import (
+	"maps"
 	"math/big"
 	"slices"
 	"strconv"
@@ -20,9 +21,14 @@ type total struct {
 	path    []string
 	added   decimal
 	created int64
-	// counts has the insertions less the removals, by the key of the value. texts has each value once.
-	counts map[string]int
-	texts  []string
+	// counts has the values that were inserted more or less often than removed, by their keys.
+	counts map[string]counted
+}
+
+// counted is a value in JSON with the number of its insertions less its removals.
+type counted struct {
+	text string
+	n    int
 }
 
 // Add adds some steps.
@@ -61,7 +67,7 @@ func (s *Sum) totalOf(path []string) *total {
 		s.byPath = map[string]*total{}
 	}
 
-	t = &total{path: path, added: decimal{units: new(big.Int)}, counts: map[string]int{}}
+	t = &total{path: path, added: decimal{units: new(big.Int)}, counts: map[string]counted{}}
 	s.byPath[string(key)] = t
 	s.totals = append(s.totals, t)
 
@@ -71,11 +77,10 @@ func (s *Sum) totalOf(path []string) *total {
 func (t *total) count(texts []string, n int) {
 	for i, value := range parseEach(texts) {
 		key := string(appendKey(nil, &value))
-		if _, known := t.counts[key]; !known {
-			t.texts = append(t.texts, texts[i])
+		t.counts[key] = counted{texts[i], t.counts[key].n + n}
+		if t.counts[key].n == 0 {
+			delete(t.counts, key)
 		}
-
-		t.counts[key] += n
 	}
 }
 
@@ -98,14 +103,17 @@ func (s *Sum) Explains(path []string, before, after *canon.Value) bool {
 		return false
 	}
 
-	net := t.step()
+	inserted := lacking(had, has)
+	removed := lacking(has, had)
 
-	return sameValues(lacking(had, has), net.Inserted) && sameValues(lacking(has, had), net.Removed)
+	return len(inserted)+len(removed) == len(t.counts) && t.hasAll(inserted, 1) && t.hasAll(removed, -1)
 }
 
-// sameValues reports whether two lists have the same length and the same values. The first has each value once.
-func sameValues(distinct, others []string) bool {
-	return len(distinct) == len(others) && len(lacking(parseEach(others), parseEach(distinct))) == 0
+// hasAll reports whether each of some values has a count.
+func (t *total) hasAll(texts []string, n int) bool {
+	return !slices.ContainsFunc(parseEach(texts), func(value canon.Value) bool {
+		return t.counts[string(appendKey(nil, &value))].n != n
+	})
 }
 
 // Steps returns a step for each path with an effect.
@@ -125,10 +133,10 @@ func (t *total) step() Step {
 		step.Added = t.added.String()
 	}
 
-	for i, value := range parseEach(t.texts) {
-		n := t.counts[string(appendKey(nil, &value))]
-		step.Inserted = append(step.Inserted, slices.Repeat(t.texts[i:i+1], max(n, 0))...)
-		step.Removed = append(step.Removed, slices.Repeat(t.texts[i:i+1], max(-n, 0))...)
+	for _, key := range slices.Sorted(maps.Keys(t.counts)) {
+		c := t.counts[key]
+		step.Inserted = append(step.Inserted, slices.Repeat([]string{c.text}, max(c.n, 0))...)
+		step.Removed = append(step.Removed, slices.Repeat([]string{c.text}, max(-c.n, 0))...)
 	}
 
 	return step
