@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/feature"
+	"github.com/weir-store/weir/core/fieldundo"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
@@ -135,6 +136,8 @@ func Declare[R any](set *op.Set, k Kind[R]) *Store[R] {
 	s.declareTable()
 	op.NewEntity(set, op.Entity{Name: k.Entity, Since: k.Since, Prefixes: []string{k.Prefix}, Load: s.load, Redact: s.redact, Rights: s.rights, Revert: s.revert})
 	op.Declare(set, s.freezing())
+	op.Declare(set, fieldundo.Entity{Name: k.Entity, Revert: s.revertFields})
+
 	kinds = append(kinds, s.Info)
 	return s
 }

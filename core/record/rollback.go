@@ -62,14 +62,26 @@ func (s *Store[R]) revert(tx *op.Tx, id urn.ID, past state.View) error {
 	if !ok {
 		return op.NotFound()
 	}
+
+	was, existed := s.Find(past, id)
+	if !existed {
+		was = nil
+	}
+
+	return s.restore(tx, r, was)
+}
+
+// restore gives a record the content of another row, or archives it if that is nil.
+func (s *Store[R]) restore(tx *op.Tx, r, was *R) error {
 	before := *r
-	if was, existed := s.Find(past, id); !existed {
+	if was == nil {
 		*s.kind.Fields(r).Status = cmp.Or(s.Ended, Archived)
 	} else if s.Manage&owned.Owner != 0 && s.kind.Fields(was).OwnerID != s.kind.Fields(r).OwnerID { // the content can have its credentials
 		return fault.New(fault.PreconditionFailed, "it had another owner then, whose settings cannot be restored; update it instead")
 	} else {
 		copyFields(s.kind.content(r), s.kind.content(was))
 	}
+
 	if s.onRollback != nil {
 		if err := s.onRollback(tx, r, &before); err != nil {
 			return err
@@ -88,6 +100,7 @@ func (s *Store[R]) revert(tx *op.Tx, id urn.ID, past state.View) error {
 			return err
 		}
 	}
+
 	if s.CheckRoom(tx, r, &before) != nil {
 		return fault.New(fault.PreconditionFailed, "%s", noRoom)
 	}
