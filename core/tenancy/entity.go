@@ -172,16 +172,33 @@ func checkUnused(tx *op.Tx, h *Header) *fault.Fault {
 	return f
 }
 
-// membershipContent is the part of a membership that a rollback restores.
-type membershipContent struct {
+// Terms are the part of a membership that a rollback restores.
+type Terms struct {
 	Role      Role       `json:"role"`
 	Status    string     `json:"status"`
 	ExpiresAt state.Time `json:"expires_at,omitzero"`
 	Extends   bool       `json:"extends,omitempty"`
 }
 
-func (m *Membership) content() membershipContent {
-	return membershipContent{Role: m.Role, Status: m.Status, ExpiresAt: m.ExpiresAt, Extends: m.Extends}
+func (m *Membership) content() Terms {
+	return Terms{Role: m.Role, Status: m.Status, ExpiresAt: m.ExpiresAt, Extends: m.Extends}
+}
+
+// AssignedTerms returns the terms without a role that only the claims of an identity provider give.
+func (m *Membership) AssignedTerms() Terms {
+	terms := m.content()
+	terms.Role = m.assignedRole()
+
+	return terms
+}
+
+// TermsOf returns the terms in the state of a membership. One that did not exist counts as revoked.
+func TermsOf(k *op.EntityState) Terms {
+	if terms, ok := k.Content.(Terms); ok {
+		return terms
+	}
+
+	return Terms{Status: StatusRevoked}
 }
 
 func knownMembership(v state.View, id urn.ID) (op.EntityState, bool) {

@@ -71,8 +71,8 @@ func restrictsMembership(_ *op.Tx, before, after *op.EntityState) bool {
 		return after.Ended
 	}
 
-	was := before.Content.(membershipContent)
-	is := after.Content.(membershipContent)
+	was := before.Content.(Terms)
+	is := after.Content.(Terms)
 	return !before.Ended && is.Status == StatusSuspended && is.Role == was.Role
 }
 

@@ -2,6 +2,7 @@ package tenancy
 
 import (
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -34,9 +35,9 @@ func firstMembership(v state.View, id urn.ID) urn.ID {
 
 // roleAndStatus returns the role and status of a member, or only the status revoked if the row
 // has ended.
-func (m *Membership) roleAndStatus() membershipContent {
+func (m *Membership) roleAndStatus() Terms {
 	if m == nil || m.Status == StatusRevoked {
-		return membershipContent{Status: StatusRevoked}
+		return Terms{Status: StatusRevoked}
 	}
 	return m.content()
 }
@@ -69,10 +70,16 @@ func revertInOrg(tx *op.Tx, org *Header, principal urn.ID, past state.View) erro
 	if !isMember && !wasMember {
 		return op.NothingToRevert("the membership has ended")
 	}
+
 	actor, err := requireManager(tx, org, actionMembership)
+	if err != nil && !wasMember && principal == tx.Caller.ID && feature.FieldUndo.Enabled(tx) {
+		return now.Leave(tx, org, "")
+	}
+
 	if err != nil {
 		return err
 	}
+
 	if !wasMember {
 		return actor.revertToNone(tx, org, now)
 	}

@@ -36,6 +36,11 @@ func (p Public) within(limit Public) Public {
 	return Public{Read: narrower(p.Read, limit.Read), Share: narrower(p.Share, limit.Share)}
 }
 
+// IsLessPublicThan reports whether another state of the scope gives public access that this one does not.
+func (h *Header) IsLessPublicThan(other *Header) bool {
+	return other.public().within(h.public()) != other.public()
+}
+
 // checkPublisher returns an error unless the caller, an administrator of the scope, may give it this public access.
 func (h *Header) checkPublisher(tx *op.Tx, to Public) error {
 	const action = "scope_modify"

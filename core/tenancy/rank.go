@@ -123,6 +123,12 @@ func checkLastOwner(v state.View, scope *Header, m *Membership, at state.Time) *
 var onlyOfferedOwners = fault.Reason("other-owners-offered", "no other active owner has accepted the membership; "+
 	"wait until one has accepted it with offer.accept, or name a member that has")
 
+// LacksAcceptedOwner reports whether an error refuses a change because the remaining owners have not accepted.
+func LacksAcceptedOwner(err error) bool {
+	f, ok := fault.Of(err)
+	return ok && f.Detail == onlyOfferedOwners
+}
+
 // isLastOwner reports whether the membership makes its principal the only active owner. An owner that has not accepted
 // can decline at any time, so it cannot replace one that has.
 func (m *Membership) isLastOwner(v state.View, scope *Header, at state.Time) bool {

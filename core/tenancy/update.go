@@ -27,7 +27,7 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Scope]{
 	Schema:  3,
 	Summary: "Change the name, description, metadata or public access of a scope.",
 	Doc: "Only a host or a cluster administrator can make a scope public or widen its public access. The scope must have no shares to get more readers. " +
-		"Its administrators can narrow or end public access, also while it is frozen.",
+		"Its administrators can narrow or end public access, also while it is frozen. No rollback undoes that.",
 	Route:  "PATCH /v1/scopes/{id}",
 	Access: orModelManager("scope_modify", op.Admin, func(in UpdateInput) urn.ID { return in.ID }).Impersonable(),
 	Faults: []fault.Code{
@@ -36,7 +36,7 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Scope]{
 	},
 	Example:   UpdateInput{ID: sample.Scope, Metadata: op.JSON(`{"color":"blue"}`)},
 	Result:    example,
-	Undo:      op.Reversible("scope.update with the previous values"),
+	Undo:      op.Reversible("scope.update with the previous values; no rollback widens public access"),
 	Versioned: true,
 	Frozen:    op.Only(op.EndsAccess, "if it only narrows public access", narrowsPublic),
 }, func(tx *op.Tx, in UpdateInput) (Scope, error) {

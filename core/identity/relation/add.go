@@ -58,6 +58,7 @@ var Add = op.NewCommand(Ops, op.Spec[AddInput, Relationship]{
 	if f := checkEnds(tx, in.ParentID, in.ChildID); f != nil {
 		return Relationship{}, f
 	}
+
 	r, ok := relationships.Get(tx, at(in.ParentID, in.Label, in.ChildID))
 	var before *Relationship
 	if ok {
@@ -68,8 +69,9 @@ var Add = op.NewCommand(Ops, op.Spec[AddInput, Relationship]{
 	if !ok || len(in.Metadata) > 0 {
 		r.Metadata = in.Metadata
 	}
+
 	switch offeredBy := consent.OfferedBy(tx, r.ChildID, r.OrgID); {
-	case r.ended(tx):
+	case r.HasEnded(tx, tx.Time()):
 		if f := r.activate(tx, offeredBy); f != nil {
 			return Relationship{}, f
 		}

@@ -26,9 +26,9 @@ func (r *Relationship) inStay(v state.View, at state.Time) (lifecycle string, un
 	}
 }
 
-// ended reports whether the relationship was removed, or has ended with the stay of its child.
-func (r *Relationship) ended(tx *op.Tx) bool {
-	lifecycle, _ := r.inStay(tx, tx.Time())
+// HasEnded reports whether the relationship was removed, or has ended with the stay of its child.
+func (r *Relationship) HasEnded(v state.View, at state.Time) bool {
+	lifecycle, _ := r.inStay(v, at)
 	return r.Lifecycle != identity.Active || lifecycle == identity.Archived
 }
 

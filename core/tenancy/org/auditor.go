@@ -14,7 +14,8 @@ import (
 	"github.com/weir-store/weir/storage/key"
 )
 
-const entityAuditor = "auditor"
+// EntityAuditor is the name of auditors in the audit trail.
+const EntityAuditor = "auditor"
 
 // Auditor lets a member read the audit entries of an organization and review the access in it. There is one row for each
 // organization and principal, which is reused.
@@ -49,7 +50,8 @@ var auditors = state.NewTable(state.Spec[Auditor]{
 	Indexes: []*state.Index[Auditor]{auditorsByOrg},
 })
 
-func auditorID(org, principal urn.ID) urn.ID { return org + ":" + principal }
+// AuditorID returns the ID of the row for a principal in an organization.
+func AuditorID(org, principal urn.ID) urn.ID { return org + ":" + principal }
 
 func findAuditor(v state.View, id urn.ID) (*Auditor, bool) {
 	org, principal, _ := strings.Cut(string(id), ":")
@@ -61,9 +63,15 @@ func EverAudited(v state.View, principal urn.ID) bool {
 	return auditors.Open(v, state.Range{Prefix: state.Key(key.Auditor, string(principal))}).Exists()
 }
 
+// HasAuditor reports whether a principal is an active or suspended auditor of an organization.
+func HasAuditor(v state.View, org, principal urn.ID, at state.Time) bool {
+	a, ok := findAuditor(v, AuditorID(org, principal))
+	return ok && a.effective(v, at).Status != tenancy.StatusRevoked
+}
+
 // Audits reports whether the caller is an active auditor of an organization that the call can reach.
 func Audits(v *op.View, org urn.ID) bool {
-	a, ok := findAuditor(v.Now, auditorID(org, v.Caller.ID))
+	a, ok := findAuditor(v.Now, AuditorID(org, v.Caller.ID))
 	return ok && a.effective(v.Now, v.Time).Status == tenancy.StatusActive && v.Decide("read", op.Read, op.Scope(org)).Allowed
 }
 
@@ -125,7 +133,7 @@ func (a *Auditor) put(tx *op.Tx, status string) {
 
 func (a *Auditor) record(tx *op.Tx, action string, before any) {
 	tx.Record(op.Record{
-		Action: action, Entity: entityAuditor, TargetID: a.ID, ScopeID: a.OrgID, Before: before, After: a,
+		Action: action, Entity: EntityAuditor, TargetID: a.ID, ScopeID: a.OrgID, Before: before, After: a,
 		Metadata: []fault.Member{{Name: "principal_id", Value: string(a.UsrID)}},
 	})
 }
@@ -145,7 +153,7 @@ func (a *Auditor) content() auditorContent {
 }
 
 var _ = op.NewRowEntity(Ops, op.RowEntity[Auditor]{
-	Name: entityAuditor, Since: feature.AuditorRoles, Find: findAuditor,
+	Name: EntityAuditor, Since: feature.AuditorRoles, Find: findAuditor,
 	State: func(_ state.View, a *Auditor) op.EntityState {
 		return op.EntityState{ScopeID: a.OrgID, Version: a.Version, Ended: a.Status == tenancy.StatusRevoked, State: a, Content: a.content()}
 	},
@@ -192,7 +200,7 @@ var AddAuditor = op.NewCommand(Ops, op.Spec[AuditorInput, Auditor]{
 	Undo:    op.Reversible("org.remove_auditor"),
 	Options: []op.Option{op.WithCheck(tenancy.CheckOpenScope)},
 }, func(tx *op.Tx, in AuditorInput) (Auditor, error) {
-	a := &Auditor{ID: auditorID(in.ID, in.UsrID), OrgID: in.ID, UsrID: in.UsrID}
+	a := &Auditor{ID: AuditorID(in.ID, in.UsrID), OrgID: in.ID, UsrID: in.UsrID}
 	var before any
 	if old, ok := findAuditor(tx, a.ID); ok {
 		if now := old.effective(tx, tx.Time()); now.Status == tenancy.StatusActive {
@@ -221,7 +229,7 @@ var RemoveAuditor = op.NewCommand(Ops, op.Spec[AuditorInput, op.Nothing]{
 	Relief:  true,
 	Frozen:  op.EndsAccess,
 }, func(tx *op.Tx, in AuditorInput) (op.Nothing, error) {
-	if a, ok := findAuditor(tx, auditorID(in.ID, in.UsrID)); ok && a.Status == tenancy.StatusActive {
+	if a, ok := findAuditor(tx, AuditorID(in.ID, in.UsrID)); ok && a.Status == tenancy.StatusActive {
 		before := *a
 		a.put(tx, tenancy.StatusRevoked)
 		a.record(tx, "revoke", &before)
@@ -262,8 +270,8 @@ var Auditors = op.NewQuery(Ops, op.Spec[AuditorsInput, op.Page[Auditor]]{
 })
 
 var exampleAuditor = Auditor{
-	ID: auditorID(sample.Org, sample.User), OrgID: sample.Org, UsrID: sample.User, Status: tenancy.StatusActive,
+	ID: AuditorID(sample.Org, sample.User), OrgID: sample.Org, UsrID: sample.User, Status: tenancy.StatusActive,
 	GrantedBy: sample.User, GrantedAt: sample.Time, Version: 1,
 }
 
-var _ = op.Declare(Ops, op.Freezing{Entity: entityAuditor, Allows: op.IfEnded})
+var _ = op.Declare(Ops, op.Freezing{Entity: EntityAuditor, Allows: op.IfEnded})

@@ -64,7 +64,7 @@ func CheckAuditorKeys[In any](tx *op.Tx, _ In) error {
 		if !ok || r.ScopeID == "" || c.RevokedAt != 0 || c.PrincipalID == tx.Caller.ID || tx.Caller.Holds(op.Administer) {
 			continue
 		}
-		if a, ok := findAuditor(tx, auditorID(c.OrgID, c.PrincipalID)); ok && a.effective(tx, tx.Time()).Status != tenancy.StatusRevoked {
+		if HasAuditor(tx, c.OrgID, c.PrincipalID, tx.Time()) {
 			if err := tx.RequireLevel(r.Action, op.Own, op.Scope(c.OrgID)); err != nil {
 				return err
 			}

@@ -14,6 +14,15 @@ func Granting(v state.View, object, after urn.ID) iter.Seq[*Row] {
 	return byObject.After(v, after, kind(object), object, "")
 }
 
+// OfSubject returns the stored relationships of a subject that have not been deleted, in order of creation.
+func OfSubject(v state.View, subject urn.ID) iter.Seq[*Row] {
+	if !urn.IsValid(subject) { // a principal with a custom ID has none
+		return func(func(*Row) bool) {}
+	}
+
+	return bySubject.Scan(v, state.Range{Prefix: ofSubject(subject, walkAll)})
+}
+
 // EndAllOf ends up to limit relationships to an object, with an audit record for each. It keeps the relationships that the principal
 // except has created, and reports whether no other is left. The caller must check the rights.
 func EndAllOf(tx *op.Tx, object, except urn.ID, limit int) (done bool) {
