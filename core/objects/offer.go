@@ -46,6 +46,11 @@ func (h *Header) Accepted(v state.View, at state.Time) bool {
 	return consent.Accepted(v, consent.Grant{ReceiverID: h.OwnerID, OrgID: h.OrgID, OfferedBy: h.OfferedBy}, at)
 }
 
+// IsOfferOf reports whether a principal has offered its own object, and the receiver has not accepted it.
+func (h *Header) IsOfferOf(tx *op.Tx, giver urn.ID) bool {
+	return h.OfferedBy == giver && h.PreviousOwnerID == giver && !h.Accepted(tx, tx.Time())
+}
+
 // Accept marks the ownership as accepted.
 func (h *Header) Accept(tx *op.Tx) error { return h.setOwner(tx, h.OwnerID, "") }
 

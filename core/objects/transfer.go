@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/objects/change"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -34,7 +35,8 @@ var Transfer = op.NewCommand(Ops, op.Spec[TransferInput, Ownership]{
 	Schema:  2,
 	Summary: "Transfer an object to another owner.",
 	Doc: "For the owner and cluster administrators. If the object belongs to an organization and its owner is not an active member any more, " +
-		"also for the owners of the organization. The new owner must then be an active member.",
+		"also for the owners of the organization. The new owner must then be an active member. " +
+		"Until an offer is accepted or used, the previous owner can undo it by a rollback with the mode fields.",
 	Route: "POST /v1/objects/{id}/transfer",
 	Access: op.May("ownership_transfer", op.Own, func(in TransferInput) op.Target { return op.Object(in.ID) }).
 		OrHolding(op.Administer),
@@ -90,6 +92,42 @@ var Transfer = op.NewCommand(Ops, op.Spec[TransferInput, Ownership]{
 	out.Accepted = consent.Shown(tx, h.Accepted(tx, tx.Time()))
 	return out, nil
 })
+
+// IsTransferable reports whether Transfer accepts the object.
+func (h *Header) IsTransferable() bool {
+	return h.Lifecycle == Active && h.HomeID == "" && !h.IsFile() && !h.IsImport()
+}
+
+// IsTransferOf reports whether the object differs from an earlier state by its owner alone.
+func (h *Header) IsTransferOf(was *Header) bool {
+	return h.IsTransferable() && was.IsTransferable() && h.OwnerID != was.OwnerID && h.Version == was.Version
+}
+
+// UndoTransfer is op.Entity.Revert for the owner alone. It leaves the check of the rights to its caller.
+func UndoTransfer(tx *op.Tx, id urn.ID, past state.View) error {
+	h, _ := Find(tx, id)
+	was, existed := Find(past, id)
+	if !existed || !h.IsTransferable() || was.OwnerID == h.OwnerID {
+		return op.NothingToRevert("the object has this content already")
+	}
+
+	if err := tx.View().RequireUnredacted("rollback", id); err != nil {
+		return err
+	}
+
+	inactive := fault.New(fault.PreconditionFailed, "%s", inactiveOwner)
+	if identity.CheckPluginManager(tx.View(), was.OwnerID, inactive) != nil || !identity.IsActive(tx, was.OwnerID) {
+		return inactive
+	}
+
+	c := changeOf(h, change.Rollback, change.Transfer)
+	h.offerTo(tx, was.OwnerID, consent.Reoffered(tx, was.OwnerID, h.OrgID))
+	if err := commit(tx, c); err != nil {
+		return err
+	}
+
+	return tx.RunCallbacks(Transfer.Operation, TransferInput{ID: h.ID, OwnerID: h.OwnerID})
+}
 
 // setOwner changes the ownership of an object. The caller checks the rights to the object and to the owner.
 func (h *Header) setOwner(tx *op.Tx, owner, offeredBy urn.ID) error {
