@@ -63,6 +63,8 @@ type lists struct {
 	reasons                             []Reason
 	warnings                            []string
 	cascaded                            []urn.ID
+	// asWriter has the sequences of the entries that only decideAsWriter or admitTransfer allows.
+	asWriter map[uint64]bool
 }
 
 // denials has the errors of the denied entries.
