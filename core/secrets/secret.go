@@ -115,6 +115,15 @@ func All(v state.View, after urn.ID) *state.Rows[Row] {
 	return secrets.Open(v, state.After(after, key.Secret))
 }
 
+// HasInOrg reports whether an organization has a secret in its own scope, or one that a principal owns. Archived ones
+// count, since a rollback can restore them.
+func HasInOrg(v state.View, org, owner urn.ID) bool {
+	inOrg := func(s *Row) bool { return s.OrgID == org }
+
+	return state.Any(byScope.Under(v, org), inOrg) ||
+		state.Any(state.ChargeLeftovers(v, byOwner.Under(v, string(owner))), inOrg)
+}
+
 // Target returns the access target of a secret.
 func Target(id urn.ID) op.Target { return op.Target{Entity: Entity, ID: id} }
 

@@ -2,6 +2,7 @@ package temporal_test
 
 import (
 	"context"
+	"fmt"
 	"strings"
 	"testing"
 
@@ -171,9 +172,14 @@ func TestUndoingACreationKeepsTheWorkOfOthers(t *testing.T) {
 			testkit.EqualText(t, c.Call(c.ann, "rollback.create", `{"request_id":"made","partial":true}`)["rolled_back"], "[]")
 
 			c, _ = play(t, testkit.New(t), false)
-			c.Call(c.ann, "rollback.create", `{"request_id":"made","mode":"overwrite"}`)
-			c, _ = play(t, testkit.New(t), true)
-			c.Call(c.ann, "rollback.create", `{"request_id":"made"}`)
+			if strings.HasPrefix(fmt.Sprint(entity), "org_") { // no mode destroys its objects
+				c.Refused(fault.RollbackConflict, c.ann, "rollback.create", `{"request_id":"made","mode":"overwrite"}`)
+			} else {
+				c.Call(c.ann, "rollback.create", `{"request_id":"made","mode":"overwrite"}`)
+				c, _ = play(t, testkit.New(t), true)
+				c.Call(c.ann, "rollback.create", `{"request_id":"made"}`)
+			}
+
 			c, _ = play(t, testkit.At(t, 11), false)
 			c.Call(c.ann, "rollback.create", `{"request_id":"made"}`)
 		})

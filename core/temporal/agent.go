@@ -30,7 +30,7 @@ func isOwnAgent(tx *op.Tx, id urn.ID) bool {
 	return ok && p.UserID == tx.Caller.ID
 }
 
-// checkBlocked checks the rights for the blocked entries of a step again.
+// checkBlocked checks the rights for the blocked entries of a step again, and makes the checks that need its state.
 func (r *rollback) checkBlocked(s *step) error {
 	for _, e := range s.entries {
 		if t, ok := r.blocked[e]; ok && s.original == nil {
@@ -39,7 +39,12 @@ func (r *rollback) checkBlocked(s *step) error {
 			}
 		}
 	}
-	return nil
+
+	if err := r.checkReverse(s); err != nil {
+		return err
+	}
+
+	return r.checkContent(s)
 }
 
 // isForeign reports whether the caller is an agent that may not roll back an entry, because another principal has made it.

@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity/session"
+	"github.com/weir-store/weir/core/objects/unique"
 	"github.com/weir-store/weir/core/op"
 )
 
@@ -22,6 +23,7 @@ func denial(target op.Target, reason string) error {
 func (r *rollback) irreversible(e *chain.Entry, declared bool) (change bool, why error) {
 	failed := func(text string) error { return fault.New(fault.RollbackFailed, "%s", text) }
 	o, known := r.tx.Catalog.Lookup(e.Operation)
+
 	switch {
 	case e.Entity == audit.EntityAudit:
 		return false, denial(op.Target{Entity: e.Entity, ID: e.ID}, trailIsFinal)
@@ -33,6 +35,10 @@ func (r *rollback) irreversible(e *chain.Entry, declared bool) (change bool, why
 		return true, failed(unknownOperation)
 	case !o.Undo.Reversible():
 		return true, failed("what " + o.Name + " does cannot be taken back: " + o.Undo.Code())
+	case o == unique.Delete.Operation && !feature.RollbackEffects.Enabled(r.tx):
+		return true, failed("what " + o.Name + " does cannot be taken back: " + unique.NotReversible)
+	case o == unique.Delete.Operation && r.in.Mode != Fields:
+		return true, failed(needsFields)
 	case !declared:
 		return true, failed("nothing is known of how to bring back a " + e.Entity)
 	}
@@ -62,6 +68,11 @@ func (r *rollback) checkRights(t target, e *chain.Entry) error {
 	if !d.Allowed && d.DeniedBy == "" {
 		if author := r.decideAsAuthor(t, e); author.Allowed {
 			d = author
+		}
+	}
+	if !d.Allowed && d.DeniedBy == "" {
+		if writer := r.decideAsWriter(t, e); writer.Allowed {
+			d = writer
 		}
 	}
 	asEditor := false
@@ -123,6 +134,8 @@ func (r *rollback) asRollbackDenied(err error) error {
 	}
 	return &denied
 }
+
+var needsFields = fault.Reason("rollback-needs-fields", "only the mode fields can undo this change")
 
 var effectDenied = fault.Reason("rollback-effect-denied", "a rule denies the change that this rollback would make; ask the author of the rule")
 

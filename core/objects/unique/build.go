@@ -87,7 +87,7 @@ var Build = op.NewCommand(Ops, op.Spec[BuildInput, op.Nothing]{
 	Summary: "Add existing objects to a unique constraint, or remove the rows of a former one.",
 	Access:  op.Internal("update"),
 	Example: BuildInput{Build: 1},
-	Undo:    op.Final(notReversible),
+	Undo:    op.Final(NotReversible),
 	Growth:  true,
 }, func(tx *op.Tx, in BuildInput) (op.Nothing, error) {
 	c, _ := find(tx, urn.ID(in.ConstraintID))

@@ -75,6 +75,8 @@ type Constraint struct {
 	Duplicates []urn.ID `cbor:"14,keyasint,omitempty" json:"-"`
 
 	ModelKey string `cbor:"16,keyasint,omitempty" json:"model_key,omitempty" doc:"the key that assigns it to the model of an application; absent if it has none"`
+	// Restores is the revision of the first creation, if a rollback has brought the constraint back.
+	Restores uint64 `cbor:"17,keyasint,omitempty" json:"-"`
 }
 
 // enforcing reports whether writes are checked against the constraint.

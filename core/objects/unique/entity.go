@@ -1,6 +1,8 @@
 package unique
 
 import (
+	"cmp"
+
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
@@ -12,10 +14,13 @@ var _ = op.NewRowEntity(Ops, op.RowEntity[Constraint]{
 	Name: Entity, Since: feature.UniqueFields, Find: find, State: load, RowRights: rights, Revert: revert,
 })
 
+// NotReversible is the reason why a rollback does not bring a constraint back, except by Restore.
+var NotReversible = fault.Reason("unique-not-reversible",
+	"a constraint has to be built from the current objects; use unique.create")
+
 var (
-	notReversible = fault.Reason("unique-not-reversible", "a constraint has to be built from the current objects; use unique.create")
-	unchanged     = fault.Reason("unique-unchanged", "the constraint is already as it was")
-	orgNotActive  = fault.Reason("unique-org-not-active", "the organization of the constraint accepts no changes")
+	unchanged    = fault.Reason("unique-unchanged", "the constraint is already as it was")
+	orgNotActive = fault.Reason("unique-org-not-active", "the organization of the constraint accepts no changes")
 )
 
 // creation returns the revision that created a constraint, or 0 if it does not exist.
@@ -23,7 +28,7 @@ func (c *Constraint) creation() uint64 {
 	if c == nil || c.Status == deleted {
 		return 0
 	}
-	return c.Revision
+	return cmp.Or(c.Restores, c.Revision)
 }
 
 // content returns all that a rollback compares.
@@ -64,7 +69,7 @@ func revert(tx *op.Tx, now, was *Constraint) error {
 	case now.creation() == was.creation(), now.creation() == 0 && was.Status == Failed:
 		return op.NothingToRevert(unchanged)
 	case was != nil && was.enforcing():
-		return fault.New(fault.PreconditionFailed, "%s", notReversible)
+		return fault.New(fault.PreconditionFailed, "%s", NotReversible)
 	case now.OrgID != "" && tenancy.CheckAllOpen(tx, now.OrgID) != nil:
 		return fault.New(fault.PreconditionFailed, "%s", orgNotActive)
 	}

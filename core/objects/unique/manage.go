@@ -264,7 +264,7 @@ var Delete = op.NewCommand(Ops, op.Spec[NameInput, op.Nothing]{
 	Access:  contract.Managed("delete"),
 	Faults:  []fault.Code{fault.NotFound},
 	Example: exampleName,
-	Undo:    op.Final(notReversible),
+	Undo:    op.Reversible("a rollback with the mode fields, which builds the constraint again"),
 	Relief:  true,
 	Options: []op.Option{op.ChangesOrgOfCall},
 }, func(tx *op.Tx, in NameInput) (op.Nothing, error) {

@@ -32,8 +32,14 @@ func FollowRenames(tx *op.Tx, typ string, changed rename.Fields) {
 		return
 	}
 
-	w := state.OrZero(work.Find(tx, "", tx.Revision()))
-	work.Put(tx.Tx, &Work{Build: tx.Revision(), Renamings: append(slices.Clip(w.Renamings), Renaming{typ, changed})})
+	var org urn.ID
+	if state.OrZero(work.Find(tx, "", tx.Revision())).ConstraintID != "" {
+		org = objects.OfferedOrg // a rollback in this command has begun a build; no constraint has this organization
+	}
+
+	w := state.OrZero(work.Find(tx, string(org), tx.Revision()))
+	all := append(slices.Clip(w.Renamings), Renaming{typ, changed})
+	work.Put(tx.Tx, &Work{OrgID: org, Build: tx.Revision(), Renamings: all})
 }
 
 // concerns reports whether the work is a search that starts a review of a constraint.

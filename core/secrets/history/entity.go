@@ -11,6 +11,8 @@ import (
 	"github.com/weir-store/weir/core/secrets/offers"
 	"github.com/weir-store/weir/core/secrets/reference"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/temporal"
+	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -36,6 +38,10 @@ var _ = op.NewRowEntity(Ops, op.RowEntity[secrets.Row]{
 	RowRights: func(v state.View, s *secrets.Row) (see, revert []op.Right) { return managers(v, s), managers(v, s) },
 	Revert:    revertSecret,
 })
+
+var _ = op.Declare(Ops, temporal.OrgContent(func(v state.View, org *tenancy.Header) bool {
+	return secrets.HasInOrg(v, org.ID, org.OwnerID)
+}))
 
 // revertSecret restores the metadata and the policy. The owner, the scope, the versions and the references stay as they are.
 func revertSecret(tx *op.Tx, now, was *secrets.Row) error {
