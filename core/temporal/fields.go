@@ -69,6 +69,10 @@ func (r *rollback) admitObject(t target, e *chain.Entry) error {
 		return r.checkFileRights(t, e)
 	}
 
+	if applies, err := r.admitTransfer(t, e); applies {
+		return err
+	}
+
 	err, known := r.comparable[t.id]
 	if known {
 		return err

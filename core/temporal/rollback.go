@@ -179,6 +179,8 @@ func (r *rollback) run() error {
 
 	r.markEndedShares()
 	r.record()
+	r.restoreGrants()
+	r.warnOfLasting()
 	r.warnOfCascades()
 	r.warnOfHidden()
 	if err := r.restoreReferrers(); err != nil {
@@ -280,6 +282,7 @@ func (r *rollback) apply(s *step) error {
 		r.skip(alreadyRestored, s.entries...)
 		return nil
 	}
+	s.keepsLater = r.keepsOtherSettings(s, existed && !was.Ended)
 	if err := r.checkBlocked(s); err != nil {
 		if home, ok := tenancy.Find(r.tx, s.before.ScopeID); existed || !ok || !home.Archived {
 			return err
@@ -294,7 +297,7 @@ func (r *rollback) apply(s *step) error {
 		if state.IsFinal(r.tx, s.id) {
 			return fault.New(fault.Erased, "%s", personal.Final)
 		}
-		if f := r.checkConflict(s); f != nil {
+		if f := r.checkConflict(s); f != nil && !s.keepsLater {
 			return f
 		}
 		if ends || r.undoesPromotion(s, &was) {
@@ -358,6 +361,10 @@ func (r *rollback) reverterOf(s *step, was *op.EntityState, ends bool) func(tx *
 		return objects.UndoCreation
 	case r.keepsOwner(s):
 		return s.entity.RevertContent
+	case s.holdsContent() && r.isOfWriter(s.entries):
+		return objects.UndoTransfer
+	case r.in.Mode == Fields && !s.holdsContent():
+		return s.revertAsWriter
 	}
 	return s.entity.Revert
 }

@@ -143,6 +143,10 @@ func (p *scenarioStore) entitled(as string, e *chain.Entry) (who string, out tem
 }
 
 func (p *scenarioStore) undoing(e *chain.Entry, dry bool) string {
+	if e.Operation == unique.Delete.Name {
+		return fmt.Sprintf(`{"entry_id":%q,"dry_run":%t,"mode":"fields"}`, e.ID, dry)
+	}
+
 	return fmt.Sprintf(`{"entry_id":%q,"dry_run":%t}`, e.ID, dry)
 }
 
