@@ -25,11 +25,15 @@ const maxConflictFindings = 20
 // MayHaveFindings is the precondition of Findings.
 func MayHaveFindings(call op.Applied) bool {
 	has := func(list string) bool { return len(canon.Peek(call.Output, list)) > len("[]") }
-	if mode, _ := call.Input.Get("mode"); mode.Text == Fields {
-		return has("denied") || has("would_deny")
+	if has("denied") || has("would_deny") {
+		return true
 	}
 
-	return has("rolled_back") || has("would_rollback") || has("denied") || has("would_deny")
+	// The changes of a request or an actor are whole commands, unless a scope narrows them.
+	mode, _ := call.Input.Get("mode")
+	selectsParts := call.ID("entry_id") != "" || call.ID("scope_id") != ""
+
+	return mode.Text != Fields && selectsParts && (has("rolled_back") || has("would_rollback"))
 }
 
 // Findings returns the paths of the conflicts in the mode fields, and otherwise what that mode would do better.
@@ -90,6 +94,10 @@ func entriesOf(v *op.View, lists ...[]urn.ID) (entries []*chain.Entry) {
 // splitsCommand reports whether an outcome undoes a change of an object, and keeps another one of the same command that
 // the caller sees.
 func splitsCommand(v *op.View, in *CreateInput, out *Outcome) bool {
+	if len(out.Denied)+len(out.WouldDeny) == 0 && in.EntryID == "" && in.ScopeID == "" {
+		return false
+	}
+
 	undone := entriesOf(v, out.RolledBack, out.WouldRollback)
 	denied := entriesOf(v, out.Denied, out.WouldDeny)
 	isUndone := map[uint64]bool{}
