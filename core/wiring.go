@@ -157,6 +157,7 @@ func objectCallbacks() objects.Wiring {
 		Moved:           lifecycle.KeepHolds,
 		Changed:         references.Follow,
 		CreatedByPlugin: tenancy.ShareOfPlugin,
+		MayPropose:      access.CheckDraft,
 		MayShare:        tenancy.MayShare,
 		ShareNew:        tenancy.ShareNew,
 		Propose:         integrations.Propose,

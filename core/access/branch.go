@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/change"
@@ -91,8 +92,8 @@ func draftReasons(v state.View, r op.Request, draft *objects.Header) []op.Reason
 // IsNotDraft is the objects.Check.Unless of CheckDraft.
 func IsNotDraft(_ *op.Tx, c *objects.Mutation) bool { return !c.After.IsDraft() }
 
-// CheckDraft returns an error unless the caller may propose a change: it writes in the branch, reads all of the original, and no rule
-// would deny it that change of the original.
+// CheckDraft returns an error unless the caller may propose a change: it writes in the branch, reads the original,
+// and no rule would deny it that change of the original.
 func CheckDraft(tx *op.Tx, c *objects.Mutation) error {
 	draft, v := c.After, tx.View()
 	original, _ := objects.Find(tx, draft.OriginalID)
@@ -127,6 +128,10 @@ func CheckDraft(tx *op.Tx, c *objects.Mutation) error {
 
 	if err := j.requireOnOriginal(r, original); err != nil {
 		return err
+	}
+
+	if feature.DraftUpdates.Enabled(tx) { // each write refuses hidden paths itself, as for the original
+		return nil
 	}
 
 	if mask := v.MaskFor(r.Action, c.Before.ID); mask != nil { // the original, until the draft is stored

@@ -167,10 +167,14 @@ func (x *Version) EncodeRow() []byte {
 	if x.Copies != 0 {
 		w.Uint(15, x.Copies)
 	}
+	if x.Proposed != (Proposed{}) {
+		w.Field(16)
+		w.Encoded = append(w.Encoded, state.MustMarshal(&x.Proposed)...)
+	}
 	return w.Encoded
 }
 
-// DecodeRow implements state.RowDecoder. It leaves merged versions, cold ones and sealed files to Unmarshal.
+// DecodeRow implements state.RowDecoder. It leaves merged, proposed and cold versions and sealed files to Unmarshal.
 func (x *Version) DecodeRow(b []byte) bool {
 	r := state.NewMemberReader(b)
 	r.Fields(func(number uint64) {

@@ -40,6 +40,7 @@ func TestVersionDecodesLikeUnmarshal(t *testing.T) {
 		x := rapid.Make[objects.Version]().Draw(t, "version")
 		x.CreatedAt = max(x.CreatedAt, 0)
 		x.Merged = nil
+		x.Proposed = objects.Proposed{}
 		x.Body.Cold = nil
 		x.Body.File = nil
 		x.Body.Bytes = append([]byte{}, x.Body.Bytes...)

@@ -41,6 +41,8 @@ type Mutation struct {
 	computed bool
 	// precedesWrite reports that such data follow this restore.
 	precedesWrite bool
+	// revert is that undo, for the notes of a draft.
+	revert *Revert
 	// scope is the scope that a promotion shares the object into; it is only recorded.
 	scope urn.ID
 	// version is the new version and sealedReason the encrypted reason of a deletion, after seal.
@@ -50,6 +52,9 @@ type Mutation struct {
 	// restore only sets or clears the mark of a draft.
 	named *Header
 	marks bool
+	// request is set for a call that writes the data of a draft, and takesOver for the version before it.
+	request   *draftRequest
+	takesOver bool
 	// merged is stored in the new version, and endsMerged in the tombstone of a draft.
 	merged     *MergedFrom
 	endsMerged bool
@@ -101,7 +106,7 @@ func commit(tx *op.Tx, c *Mutation) error {
 		return err
 	}
 
-	if err := c.seal(tx); err != nil {
+	if err := c.sealProposed(tx); err != nil {
 		return err
 	}
 	if err := c.check(tx, wiring.BeforeStore); err != nil {
@@ -258,6 +263,8 @@ func (c *Mutation) origin() string {
 	switch {
 	case c.Path == change.Connector:
 		return OriginImport
+	case c.takesOver:
+		return OriginRebase
 	case c.Effect == change.Restore && c.Path != change.Cascade:
 		return OriginRestore
 	case c.rollsBack():

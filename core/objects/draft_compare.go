@@ -2,7 +2,6 @@ package objects
 
 import (
 	"bytes"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -18,26 +17,26 @@ import (
 // Conflict is a member that a draft and its original have both changed.
 type Conflict struct {
 	Path     string   `json:"path" doc:"the field, such as address.city; empty if one side has deleted the object"`
-	Base     op.Value `json:"base,omitempty" doc:"its value when the draft was created; absent if it had none"`
+	Base     op.Value `json:"base,omitempty" doc:"its value before the draft changed it; absent if it had none"`
 	Draft    op.Value `json:"draft,omitempty" doc:"its value in the draft; absent if the draft removes it"`
 	Original op.Value `json:"original,omitempty" doc:"its value in the original; absent if it was removed there"`
 	Files    bool     `json:"files_changed,omitempty" doc:"true if the draft deletes an object whose files have changed since"`
+	Combines bool     `json:"combines,omitempty" doc:"true if the draft has changed it only by add, insert and remove, so that resolve can be both"`
+	Both     op.Value `json:"both,omitempty" doc:"with combines: its value after resolve both; absent if it would have none"`
 }
 
 // Comparison has the changes of an object in a branch, as far as the caller may see them.
 type Comparison struct {
 	DiffOutput
-	Conflicts []Conflict `json:"conflicts" doc:"the fields that the draft and the original have both changed"`
-	Hidden    bool       `json:"hidden,omitempty" doc:"true if a part of the changes is hidden from you, so that you can only reject them"`
+	Conflicts  []Conflict  `json:"conflicts" doc:"the fields that the draft and the original have both changed"`
+	Hidden     bool        `json:"hidden,omitempty" doc:"true if a part of the changes is hidden from you, so that you can only reject them"`
+	Conditions []Condition `json:"conditions,omitempty" doc:"the conditions of the changes in the draft, which the merge checks again; absent with hidden"`
+	FieldState string      `json:"field_state" doc:"an alternative to state, which a change of the original keeps unless the draft changes or tests that field; it equals state for a new object, a deletion and hidden changes"`
 }
 
 // baseOf returns the version that a draft started from.
 func baseOf(v state.View, draft *Header) *Version {
-	x, ok := FindVersion(v, draft.OriginalID, draft.BaseVersion)
-	if !ok {
-		panic(state.Damaged(fmt.Errorf("objects: the draft %s has no base", draft.ID)))
-	}
-	return x
+	return neededVersion(v, draft.OriginalID, draft.BaseVersion)
 }
 
 // CompareNew returns the comparison for a new object of a branch, which the caller reads.
@@ -49,44 +48,91 @@ func (h *Header) CompareNew(v *op.View) (Comparison, error) {
 	return Comparison{DiffOutput: compareData(nil, out.Data, out.Mask), Conflicts: []Conflict{}, Hidden: out.Mask != nil}, nil
 }
 
-// CompareDraft returns the comparison for an open draft that the caller reads, and false if the draft equals its base.
+// CompareDraft returns the comparison for an open draft that the caller reads, and false if the draft equals its base
+// and has no conditions.
 func (h *Header) CompareDraft(v *op.View, original *Header) (c Comparison, proposes bool, err error) {
-	var texts [3][]byte
-	for i, x := range [...]*Version{baseOf(v, h), current(v, h), current(v, original)} {
-		if texts[i], _, err = x.OpenUnmasked(v); err != nil {
-			return c, false, err
-		}
+	texts, err := versionsOf(v, h).open(v, current(v, original))
+	if err != nil {
+		return c, false, err
 	}
 
-	base, draft, live := texts[0], texts[1], texts[2]
-	if !h.Deletes && bytes.Equal(base, draft) {
+	content := draftContentOf(texts)
+	tests := len(content.notes.Conditions) > 0 || content.notes.Incomplete
+	if !h.Deletes && !tests && bytes.Equal(content.base, content.draft) {
 		return c, false, nil
 	}
 
 	mask := v.Mask(h.ID)
 	c.Conflicts = []Conflict{}
-	if h.Deletes {
-		c.DiffOutput = compareData(v.Redact(mask, live), nil, mask)
-		if h.deletesChanged(v, original, mask) {
-			conflict := Conflict{Base: op.Value(v.Redact(mask, base)), Original: op.Value(v.Redact(mask, live)), Files: h.precedesFiles(original)}
-			c.Conflicts = append(c.Conflicts, conflict)
-		}
-		return c, true, nil
+	c.Hidden = content.notes.testsHidden(mask)
+	if !c.Hidden {
+		c.Conditions = content.conditions(v, h, original)
 	}
 
-	m := mergeData(h.renamedInMerge(v, original), base, draft, live, threeway.Draft)
-	c.DiffOutput, c.Hidden = compareData(v.Redact(mask, base), v.Redact(mask, draft), mask), m.isHiddenBy(mask)
+	if h.Deletes {
+		err = c.addDeletion(v, h, original, content.live)
+		return c, true, err
+	}
+
+	m := mergeData(h.renamedInMerge(v, original), content.base, content.draft, content.live, threeway.Draft)
+	base := v.Redact(mask, content.base)
+	draft := v.Redact(mask, content.draft)
+	c.DiffOutput = compareData(base, draft, mask)
+	c.Hidden = c.Hidden || m.isHiddenBy(mask)
 	if original.Lifecycle != Active {
-		c.Conflicts = append(c.Conflicts, Conflict{Base: op.Value(v.Redact(mask, base)), Draft: op.Value(v.Redact(mask, draft))})
+		c.Conflicts = append(c.Conflicts, Conflict{Base: op.Value(base), Draft: op.Value(draft)})
 	}
-	for _, conflict := range m.conflicts {
-		if !mask.Affects(conflict.Path) {
-			c.Conflicts = append(c.Conflicts, Conflict{
-				Path: strings.Join(conflict.Path, "."), Base: encode(conflict.Base), Draft: encode(conflict.Draft), Original: encode(conflict.Original),
-			})
+
+	c.addConflicts(m.conflicts, content.notes.Stepped, mask)
+	if c.Hidden { // a condition can depend on an earlier change of a hidden path
+		c.Conditions = nil
+	}
+
+	c.FieldState, err = content.fieldState(v, h, original, m, mask)
+
+	return c, true, err
+}
+
+// addDeletion adds the changes of a draft that proposes a deletion. A takeover does not end its conflict.
+func (c *Comparison) addDeletion(v *op.View, draft, original *Header, data op.JSON) error {
+	mask := v.Mask(draft.ID)
+	live := v.Redact(mask, data)
+	c.DiffOutput = compareData(live, nil, mask)
+	if !draft.deletesChanged(v, original, mask) {
+		return nil
+	}
+
+	base, _, err := baseOf(v, draft).OpenUnmasked(v)
+	if err != nil {
+		return err
+	}
+
+	c.Conflicts = append(c.Conflicts, Conflict{
+		Base: op.Value(v.Redact(mask, base)), Original: op.Value(live), Files: draft.precedesFiles(original),
+	})
+
+	return nil
+}
+
+// addConflicts adds the conflicts that a mask does not hide.
+func (c *Comparison) addConflicts(all []threeway.Conflict, stepped pathSet, mask *redaction.Mask) {
+	for _, found := range all {
+		if mask.Affects(found.Path) {
+			continue
 		}
+
+		conflict := Conflict{
+			Path: strings.Join(found.Path, "."),
+			Base: encode(found.Base), Draft: encode(found.Draft), Original: encode(found.Original),
+		}
+
+		if value, ok := withBoth(found, stepped); ok {
+			conflict.Combines = true
+			conflict.Both = encode(value)
+		}
+
+		c.Conflicts = append(c.Conflicts, conflict)
 	}
-	return c, true, nil
 }
 
 // deletesChanged reports whether a draft that proposes a deletion conflicts with its original, whose data or files have changed. For a caller

@@ -34,7 +34,12 @@ const (
 
 var (
 	changesHidden = fault.Reason("merge-hidden", "a part of the changes is hidden from you; reject them, or ask a principal that reads all of the object to merge them")
-	inConflict    = fault.Reason("merge-conflict", "the draft conflicts with later changes of the object; see environment.diff, and set resolve to draft or original")
+	inConflict    = fault.Reason("merge-conflict",
+		"the draft conflicts with later changes of the object; "+
+			"see environment.diff, and set resolve to draft, original or both")
+	notCombined = fault.Reason("merge-not-combined",
+		"resolve both covers only fields that the draft has changed by add, insert and remove, and it has other conflicts; "+
+			"see environment.diff, and set resolve to draft or original")
 )
 
 // HiddenChanges returns the error for the merge of an object whose changes the caller cannot review.
@@ -49,27 +54,62 @@ type Merge struct {
 	Effects change.Effect
 	// content is the data after an update, and live the data before it.
 	content, live op.Text
+	// record is the encoded edit.Record of the update.
+	record op.Text
 }
 
-// PlanMerge returns the merge of an open draft that the caller reads. winner decides the conflicts; if it is nil, they are an error.
-func (h *Header) PlanMerge(tx *op.Tx, original *Header, winner *threeway.Side) (*Merge, error) {
+// Resolution decides the conflicts of a merge.
+type Resolution uint8
+
+// The resolutions.
+const (
+	// Unresolved makes a conflict an error.
+	Unresolved Resolution = iota
+	KeepDraft
+	KeepOriginal
+	// KeepBoth applies the draft's add, insert and remove to the values of the original. Other conflicts are errors.
+	KeepBoth
+)
+
+func (r Resolution) hasWinner() bool { return r == KeepDraft || r == KeepOriginal }
+
+func (r Resolution) winner() threeway.Side {
+	if r == KeepOriginal {
+		return threeway.Original
+	}
+
+	return threeway.Draft
+}
+
+// PlanMerge returns the merge of an open draft that the caller reads.
+func (h *Header) PlanMerge(tx *op.Tx, original *Header, resolve Resolution) (*Merge, error) {
 	m, mask := &Merge{draft: h, original: original}, tx.View().Mask(h.ID)
 	// One side has deleted the object, and the other one has changed it.
 	contested := h.Deletes && h.deletesChanged(tx, original, mask)
 	var found findings
 	if !h.Deletes {
 		var err error
-		if found, err = m.examine(tx, mask, winner); err != nil {
+		if found, err = m.examine(tx, mask, resolve); err != nil {
 			return nil, err
 		}
 		contested = original.Lifecycle != Active && found&draftDiffers != 0
 	}
-	switch {
-	case found&partlyHidden != 0:
+
+	if found&partlyHidden != 0 {
 		return nil, HiddenChanges(h.ID)
-	case winner == nil && (contested || found&membersConflict != 0):
+	}
+
+	if err := m.checkConditions(tx, mask); err != nil {
+		return nil, err
+	}
+
+	conflicts := contested || found&membersConflict != 0
+	switch {
+	case conflicts && resolve == Unresolved:
 		return nil, fault.New(fault.MergeConflict, "%s", inConflict)
-	case contested && *winner == threeway.Original:
+	case conflicts && resolve == KeepBoth:
+		return nil, fault.New(fault.MergeConflict, "%s", notCombined)
+	case contested && resolve == KeepOriginal:
 	case h.Deletes && original.Lifecycle == Active:
 		m.Effects = change.Delete
 	case contested:
@@ -93,32 +133,32 @@ const (
 )
 
 // examine merges the data, and sets the texts of an update.
-func (m *Merge) examine(tx *op.Tx, mask *redaction.Mask, winner *threeway.Side) (findings, error) {
+func (m *Merge) examine(tx *op.Tx, mask *redaction.Mask, resolve Resolution) (findings, error) {
 	renamed := m.draft.renamedInMerge(tx.View(), m.original)
-	var texts []op.Text
-	for _, x := range [...]*Version{baseOf(tx, m.draft), current(tx, m.draft), current(tx, m.original)} {
-		patchWork.Charge(tx, x.Size)
-		if renamed != nil {
+	all := versionsOf(tx, m.draft)
+	live := current(tx, m.original)
+	texts := all.texts(tx, live)
+	if renamed != nil {
+		for _, x := range [...]*Version{all.followed, all.newest, live} {
 			compareWork.Charge(tx, x.Size)
 			lookUpWork.Charge(tx, (chargedBlock+x.Size)*uint64(len(renamed))) // each field can walk and copy it
 		}
-		texts = append(texts, x.UnmaskedText(tx))
 	}
 
-	side := threeway.Draft
-	if winner != nil {
-		side = *winner
-	}
-
-	about := []string{"merge", string([]byte{byte(side)}), mask.Encode()}
+	about := []string{"merge", string([]byte{byte(resolve.winner())}), mask.Encode()}
 	for _, field := range renamed {
 		about = append(about, field.Key())
+	}
+
+	if resolve == KeepBoth {
+		about = append(about, "both")
+		elementsWork.Charge(tx, all.followed.Size+all.newest.Size+live.Size)
 	}
 
 	var result *mergeResult
 	merged := func(texts [][]byte) *mergeResult {
 		if result == nil {
-			result = newMergeResult(renamed, texts[0], texts[1], texts[2], side, mask)
+			result = newMergeResult(renamed, draftContentOf(texts), resolve, mask)
 		}
 		return result
 	}
@@ -126,40 +166,59 @@ func (m *Merge) examine(tx *op.Tx, mask *redaction.Mask, winner *threeway.Side) 
 	if err != nil {
 		return 0, err
 	}
+
 	found := findings(answer[0])
 	if !HasReadScope(tx.View(), m.original.ID) { // the result of the merge would confirm a guess of the content
 		found |= draftDiffers | resultDiffers
 	}
-	if found&resultDiffers == 0 || found&partlyHidden != 0 || found&membersConflict != 0 && winner == nil {
+
+	if found&resultDiffers == 0 || found&partlyHidden != 0 || (found&membersConflict != 0 && !resolve.hasWinner()) {
 		return found, nil
 	}
+
 	m.live = texts[2]
 	m.content, err = Derive(about, func(texts [][]byte) ([]byte, error) { return merged(texts).data, merged(texts).err }, texts...)
+	if err != nil || all.noted == nil {
+		return found, err
+	}
+
+	elementsWork.Charge(tx, all.newest.Size+live.Size)
+	steps := func(texts [][]byte) ([]byte, error) { return merged(texts).record, nil }
+	m.record, err = Derive(append(about, "record"), steps, texts...)
+
 	return found, err
 }
 
-// mergeResult has the data after a three-way merge, or the error if they exceed a limit.
+// mergeResult has the data after a three-way merge and their encoded edit.Record, or the error if they exceed a limit.
 type mergeResult struct {
-	data  []byte
-	err   error
-	found findings
+	data, record []byte
+	err          error
+	found        findings
 }
 
-func newMergeResult(
-	renamed rename.Fields, base, draft, original []byte, winner threeway.Side, mask *redaction.Mask,
-) *mergeResult {
-	m := mergeData(renamed, base, draft, original, winner)
+func newMergeResult(renamed rename.Fields, c *draftContent, resolve Resolution, mask *redaction.Mask) *mergeResult {
+	m := mergeData(renamed, c.base, c.draft, c.live, resolve.winner())
+	isHidden := m.isHiddenBy(mask)
+	if resolve == KeepBoth {
+		m.applySteps(c.notes.Stepped)
+	}
+
 	r := &mergeResult{}
 	data, f := canon.Canonical(m.result.Append(nil))
 	if f != nil || checkLimits(data) != nil {
 		r.err = fault.New(fault.PayloadTooLarge, "the changes of both sides together would make the content too large; remove fields from the draft")
+	} else {
+		r.record = m.mergedSteps(c.notes.Stepped, c.live, data)
 	}
+
 	r.data = data
-	for finding, holds := range [...]bool{!bytes.Equal(base, draft), !bytes.Equal(data, original), len(m.conflicts) > 0, m.isHiddenBy(mask)} {
+	all := [...]bool{!bytes.Equal(c.base, c.draft), !bytes.Equal(data, c.live), len(m.conflicts) > 0, isHidden}
+	for finding, holds := range all {
 		if holds {
 			r.found |= 1 << finding
 		}
 	}
+
 	return r
 }
 
@@ -179,6 +238,7 @@ func (m *Merge) Apply(tx *op.Tx) (h *Header, size uint64, err error) {
 			c.from = current(tx, h)
 		case change.Update:
 			c.Content = m.content
+			c.edit = m.record
 			if c.Patch, err = m.patch(tx); err != nil {
 				return nil, 0, err
 			}
@@ -191,9 +251,11 @@ func (m *Merge) Apply(tx *op.Tx) (h *Header, size uint64, err error) {
 			size += c.version.Size
 		}
 	}
+
 	if m.Effects != 0 {
 		size = max(size, current(tx, m.original).Size)
 	}
+
 	end := changeOf(new(*m.draft), change.Cleanup, change.Delete)
 	end.reason, end.endsMerged = op.PlainText([]byte(ReasonMerged)), true
 	return h, size, commit(tx, end)

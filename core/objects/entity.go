@@ -97,7 +97,10 @@ func (c content) Equal(other any) bool {
 }
 
 // comparable returns a JSON value that is equal for versions of an object with equal data, unless only one of them is sealed.
-func (x *Version) comparable() op.JSON {
+// The versions of a draft must also have the same base and notes.
+func (x *Version) comparable() op.JSON { return x.Proposed.addTo(x.comparableData()) }
+
+func (x *Version) comparableData() op.JSON {
 	switch {
 	case !x.Sealed():
 		return x.Body.Bytes

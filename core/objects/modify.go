@@ -86,11 +86,17 @@ func modify(tx *op.Tx, in ModifyInput) (Object, error) {
 		}
 	}
 
+	read := h // a condition on the version refers to the one before a takeover
+	h, request, err := h.beginRequest(tx, true, in.Version)
+	if err != nil {
+		return Object{}, err
+	}
+
 	newest := current(tx, h)
 	in.charge(tx, newest.Size)
 	data, readMask := newest.UnmaskedText(tx), tx.View().Mask(in.ID)
 	if in.If != "" {
-		if err := h.checkCondition(tx, tx.TextOf([]byte(in.If)), data, readMask); err != nil {
+		if err := read.checkCondition(tx, tx.TextOf([]byte(in.If)), data, readMask); err != nil {
 			return Object{}, err
 		}
 	}
@@ -112,11 +118,11 @@ func modify(tx *op.Tx, in ModifyInput) (Object, error) {
 		return Object{}, err
 	}
 
-	if err := commit(tx, c); err != nil {
-		return Object{}, err
+	if request != nil {
+		request.tests = in.If != ""
 	}
 
-	return c.output(tx), nil
+	return c.commitRequest(tx, request)
 }
 
 // edit returns the encoded edit.Record of the call, given the data before and after it. Only a draft keeps the

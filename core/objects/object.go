@@ -113,6 +113,8 @@ type Version struct {
 	Edit []byte `cbor:"14,keyasint,omitempty"`
 	// Copies is the earlier version whose data a rollback has written again, from feature.FieldUndo.
 	Copies uint64 `cbor:"15,keyasint,omitempty"`
+	// Proposed is set for a version of a draft, from feature.DraftUpdates.
+	Proposed Proposed `cbor:"16,keyasint,omitzero"`
 }
 
 // Body is the content of a version, separate from its properties so that it can be

@@ -71,6 +71,7 @@ func (r *Revert) Write(tx *op.Tx, asWriter bool) (err error) {
 	}
 
 	c.computed = true
+	c.revert = r
 	c.After.Deletes = r.target.marked
 	if !asWriter {
 		c.Path = change.Rollback

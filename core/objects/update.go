@@ -60,6 +60,11 @@ func update(tx *op.Tx, in UpdateInput, patch func(newest *Version) (op.Text, err
 		return Object{}, f
 	}
 
+	h, request, err := h.beginRequest(tx, patch != nil, in.Version)
+	if err != nil {
+		return Object{}, err
+	}
+
 	c := changeOf(h, change.Request, change.Update)
 	c.Content, c.reason = tx.TextOf(in.Data), reasonOf(tx, in.Reason, "")
 	if patch != nil {
@@ -70,11 +75,7 @@ func update(tx *op.Tx, in UpdateInput, patch func(newest *Version) (op.Text, err
 		c.Patch, c.Content = new(c.Content), content
 	}
 
-	if err := commit(tx, c); err != nil {
-		return Object{}, err
-	}
-
-	return c.output(tx), nil
+	return c.commitRequest(tx, request)
 }
 
 // findUpdatable returns the header of an active object that is not a file.

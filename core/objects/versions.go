@@ -30,7 +30,7 @@ type VersionInfo struct {
 	// OnBehalfOf is set only for versions written by an agent or in an impersonation.
 	OnBehalfOf    urn.ID      `json:"on_behalf_of,omitempty" doc:"the user for whom an agent or an impersonator wrote it, if any"`
 	Reason        string      `json:"change_reason" doc:"reason that the writer stated"`
-	Origin        string      `json:"origin" doc:"how the version was created: write, restore, rollback or import"`
+	Origin        string      `json:"origin" doc:"how the version was created: write, restore, rollback, import, or rebase for a draft that takes over the changes of its original"`
 	Checksum      string      `json:"checksum" doc:"commitment to the data"`
 	Data          op.JSON     `json:"data,omitempty" doc:"the content"`
 	OriginVersion uint64      `json:"origin_version,omitempty" doc:"for an import, the number of this version at the partner"`

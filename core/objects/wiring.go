@@ -21,6 +21,8 @@ type Wiring struct {
 	Moved func(tx *op.Tx, before, after *Header)
 	// Changed is called when a stored object has got another header on any path, except by an update of only its data. It skips imports.
 	Changed func(tx *op.Tx, c *Mutation)
+	// MayPropose returns an error unless the caller may make a change of a draft.
+	MayPropose func(tx *op.Tx, c *Mutation) error
 	// CreatedByPlugin is called for a new object of a plugin, after its output was built.
 	CreatedByPlugin func(tx *op.Tx, h *Header) error
 	// MayShare returns an error unless the caller may share its objects into a scope. ShareNew then shares a new object like

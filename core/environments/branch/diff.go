@@ -1,6 +1,7 @@
 package branch
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/weir-store/weir/core/environments"
@@ -142,6 +143,7 @@ func (r *review) add(id urn.ID, p proposal) (err error) {
 		item.Cascades = new(references.Preview{}.Cascades(v, id))
 		item.State = p.state(*item.Cascades)
 	}
+	item.FieldState = cmp.Or(item.FieldState, item.State)
 	encoded, err := op.Marshal(item)
 	r.items, r.shown = append(r.items, item), r.shown+uint64(len(encoded))
 	return err
@@ -200,7 +202,7 @@ var exampleChange = Change{
 			Added: map[string]op.JSON{}, Removed: map[string]op.JSON{},
 			Changed: map[string]objects.Change{"status": {Old: op.JSON(`"open"`), New: op.JSON(`"closed"`)}},
 		},
-		Conflicts: []objects.Conflict{},
+		Conflicts: []objects.Conflict{}, FieldState: "8c41d7e2a05b49f3b6e1907c2d5a3f84",
 	},
 	Draft:   &objects.DraftInfo{ID: "obj_01890a5d0c1e7000a0000000000000d1", BaseVersion: 1},
 	Authors: []NamedAuthor{{Author: objects.Author{PrincipalID: "alice"}}},

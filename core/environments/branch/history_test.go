@@ -142,8 +142,7 @@ func (h *history) changeInBranch(t *ticket, caller string) {
 	case t.isNew:
 		t.data = t.data.with(patch)
 	default:
-		d := t.propose()
-		d.data = d.data.with(patch)
+		t.patchDraft(patch)
 	}
 }
 
@@ -190,8 +189,12 @@ func (h *history) merge(known []*ticket) {
 	if len(items) == 0 {
 		return
 	}
+
 	if _, active := chosen[0].shown("zoe", true); active && h.random.IntN(8) == 0 {
 		h.call(true, "", `zoe+b object.patch {"id":%q,"patch":{}}`, chosen[0].id)
+		if !chosen[0].isNew {
+			chosen[0].patchDraft(fields{})
+		}
 		code = "version-conflict"
 	}
 	list, _ := json.Marshal(items) // texts cannot fail

@@ -24,6 +24,7 @@ const MaxBytes = 2 << 20
 const (
 	ResolveDraft    = "draft"
 	ResolveOriginal = "original"
+	ResolveBoth     = "both"
 	ResolveReject   = "reject"
 )
 
@@ -36,8 +37,8 @@ const (
 // Item is a reviewed change.
 type Item struct {
 	ID      urn.ID `json:"id" op:"required,id=obj" doc:"the id in environment.diff"`
-	State   string `json:"state,omitempty" op:"max=64" doc:"the state in environment.diff; required unless resolve is reject"`
-	Resolve string `json:"resolve,omitempty" op:"enum=draft|original|reject" doc:"draft or original: the side that wins the conflicts; reject: end the draft, or delete the new object, and change nothing else"`
+	State   string `json:"state,omitempty" op:"max=64" doc:"the state or the field_state in environment.diff; required unless resolve is reject"`
+	Resolve string `json:"resolve,omitempty" op:"enum=draft|original|both|reject,below=13:draft|original|reject" doc:"draft or original: the side that wins the conflicts; both: apply the draft's add, insert and remove to the original's values; reject: end the draft, or delete the new object, and change nothing else"`
 }
 
 // MergeInput is the input of Merge.

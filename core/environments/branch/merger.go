@@ -11,7 +11,6 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/change"
 	"github.com/weir-store/weir/core/objects/references"
-	"github.com/weir-store/weir/core/objects/threeway"
 	"github.com/weir-store/weir/core/objects/unique"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -96,10 +95,13 @@ func (m *merger) plan(index int) (*step, error) {
 		return nil, err
 	}
 	p, ok := findProposal(tx.View(), m.branch.ScopeID, item.ID)
+	isReviewed, err := p.hasFieldState(tx, ok, item.State)
 	switch {
+	case err != nil:
+		return nil, err
 	case !ok:
 		return nil, fault.New(fault.VersionConflict, "the branch has no change of this object; it may have been merged or rejected, so review the branch again")
-	case item.State != "" && item.State != p.state(false) && item.State != p.state(true):
+	case !isReviewed && item.State != "" && item.State != p.state(false) && item.State != p.state(true):
 		return nil, fault.New(fault.VersionConflict, "the draft or the object has changed since the review; review it again")
 	case item.Resolve == ResolveReject:
 		return &step{proposal: p, index: index, result: Rejected}, nil
@@ -108,7 +110,8 @@ func (m *merger) plan(index int) (*step, error) {
 	case p.original == nil:
 		return &step{proposal: p, index: index, result: Created}, op.Require(flow.Promote.Operation, tx.View(), flow.PromoteInput{})
 	}
-	merge, err := p.object.PlanMerge(tx, p.original, winnerOf(item.Resolve))
+
+	merge, err := p.object.PlanMerge(tx, p.original, resolutions[item.Resolve])
 	if err != nil {
 		return nil, err
 	}
@@ -120,16 +123,6 @@ func (m *merger) plan(index int) (*step, error) {
 		return nil, err
 	}
 	return s, nil
-}
-
-func winnerOf(resolve string) *threeway.Side {
-	switch resolve {
-	case ResolveDraft:
-		return new(threeway.Draft)
-	case ResolveOriginal:
-		return new(threeway.Original)
-	}
-	return nil
 }
 
 // checkRights returns an error unless the caller could make the changes of the original with its own calls.

@@ -1,6 +1,7 @@
 package branch_test
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -46,8 +47,9 @@ type ticket struct {
 }
 
 type draft struct {
-	base, data fields
-	deletes    bool
+	// first has the data that the draft started from.
+	first, base, data fields
+	deletes           bool
 }
 
 // shown returns the data that zoe or pat gets, inside or outside of the branch.
@@ -68,9 +70,31 @@ func (t *ticket) shown(caller string, inBranch bool) (fields, bool) {
 // propose returns the draft, which starts from the live data.
 func (t *ticket) propose() *draft {
 	if t.draft == nil {
-		t.draft = &draft{base: t.data, data: t.data}
+		t.draft = &draft{first: t.data, base: t.data, data: t.data}
 	}
 	return t.draft
+}
+
+// patchDraft takes over the live values of the fields that the draft has not changed, and then applies a patch.
+func (t *ticket) patchDraft(patch fields) {
+	if t.draft == nil && maps.Equal(t.data.with(patch), t.data) {
+		return
+	}
+
+	d := t.propose()
+	for _, name := range fieldNames {
+		live := fields{name: cmp.Or(t.data[name], "null")}
+		if d.data[name] == d.base[name] {
+			d.data = d.data.with(live)
+			d.base = d.base.with(live)
+		}
+
+		if value, named := patch[name]; named && value == cmp.Or(d.base[name], "null") {
+			d.base = d.base.with(live)
+		}
+	}
+
+	d.data = d.data.with(patch)
 }
 
 // change returns the kind of the ticket's item in the diff of zoe or pat; empty if there is none.
@@ -94,7 +118,7 @@ func (t *ticket) conflicts() (names []string) {
 	switch {
 	case d == nil:
 		return nil
-	case d.deletes && !t.deleted && !maps.Equal(t.data, d.base):
+	case d.deletes && !t.deleted && !maps.Equal(t.data, d.first):
 		return []string{"object"}
 	case d.deletes:
 		return nil

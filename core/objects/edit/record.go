@@ -16,6 +16,8 @@ type Record struct {
 	// need not read these versions again. Since is 0 if there is no sum.
 	Since uint64 `cbor:"3,keyasint,omitempty"`
 	Net   []Step `cbor:"4,keyasint,omitempty"`
+	// Draft has the encoded notes of a draft, which sum up its versions. They replace If before the record is stored.
+	Draft []byte `cbor:"5,keyasint,omitempty"`
 }
 
 // maxSteps limits the bytes of Steps and of Net, so that a version stays within the size of a row.
@@ -33,7 +35,7 @@ func (r Record) Encode() []byte {
 		r.Since = 0
 	}
 
-	if len(r.Steps) == 0 && r.If == "" && r.Since == 0 {
+	if len(r.Steps) == 0 && r.If == "" && r.Since == 0 && len(r.Draft) == 0 {
 		return nil
 	}
 

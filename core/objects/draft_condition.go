@@ -1,0 +1,233 @@
+package objects
+
+import (
+	"bytes"
+	"slices"
+	"strconv"
+
+	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects/edit"
+	"github.com/weir-store/weir/core/objects/search"
+	"github.com/weir-store/weir/core/objects/threeway"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/rules/redaction"
+	"github.com/weir-store/weir/core/state"
+)
+
+// Condition is the member if of a change of a draft, in a review.
+type Condition struct {
+	If    string `json:"if" doc:"the filter; empty for the conditions beyond the limit of a draft, which hold only while the original is unchanged"`
+	Holds bool   `json:"holds" doc:"whether the original matches it now, after the draft's earlier changes; if not, the draft can only be rejected"`
+}
+
+// storedCondition is a condition that the merge checks again, as if the writes to the draft were made on the original.
+type storedCondition struct {
+	Filter string `cbor:"1,keyasint"`
+	// Paths are its paths in the data.
+	Paths [][]string `cbor:"2,keyasint,omitempty"`
+	// Base and Draft have the values at these paths before the write, if they differ, and Stepped is their part of
+	// draftNotes.Stepped.
+	Base    []byte  `cbor:"3,keyasint,omitempty"`
+	Draft   []byte  `cbor:"4,keyasint,omitempty"`
+	Stepped pathSet `cbor:"5,keyasint,omitempty"`
+	// If it names a property: Version and UpdatedAt describe the draft, and Follows is the version of the original.
+	Version   uint64     `cbor:"6,keyasint,omitempty"`
+	UpdatedAt state.Time `cbor:"7,keyasint,omitempty"`
+	Follows   uint64     `cbor:"8,keyasint,omitempty"`
+	// Uses is the number of writes with this condition that are not undone.
+	Uses int64 `cbor:"9,keyasint"`
+}
+
+// testedPaths returns the encoded paths of the condition in a record. Replicas must not parse a filter, so the basis
+// has the paths of a plain one.
+func testedPaths(tx *op.Tx, record op.Text) (op.Text, error) {
+	about := []string{"tested paths"}
+	parse := func(texts [][]byte) ([]byte, error) {
+		r, err := edit.Decode(texts[0])
+		if err != nil {
+			return nil, err
+		}
+
+		filter, f := search.ParseCondition(r.If, "/if")
+		if f != nil {
+			return nil, f
+		}
+
+		return state.Marshal(filter.Paths())
+	}
+
+	if _, plain := record.Plain(); !plain {
+		return Derive(about, parse, record)
+	}
+
+	answer := func(_ *op.Rehearsal, texts [][]byte) ([]byte, error) { return parse(texts) }
+	paths, err := askAbout(tx, about, answer, record)
+
+	return op.PlainText(paths), err
+}
+
+// addCondition adds the condition of a write to the notes. tested is the result of testedPaths.
+func (w *draftWrite) addCondition(r *draftRequest, filter string, tested []byte) {
+	var paths []search.Path
+	_ = state.Unmarshal(tested, &paths) // testedPaths has encoded them
+
+	c := storedCondition{Filter: filter, Uses: 1}
+	for _, path := range paths {
+		if path.InData() {
+			c.Paths = append(c.Paths, path[1:])
+			continue
+		}
+
+		c.Version = r.read.Version
+		c.UpdatedAt = r.read.UpdatedAt
+		c.Follows = r.follows
+	}
+
+	base := threeway.Pick(w.base, c.Paths)
+	draft := threeway.Pick(w.before, c.Paths)
+	if !base.Equal(draft) {
+		c.Base = base.Append(nil)
+		c.Draft = draft.Append(nil)
+		c.Stepped = slices.DeleteFunc(slices.Clone(w.notes.Stepped), func(path []string) bool {
+			return sameAt(path, base, draft)
+		})
+	}
+
+	w.notes.countCondition(c)
+}
+
+// countCondition adds the Uses of a condition to the notes, if they have room.
+func (n *draftNotes) countCondition(c storedCondition) {
+	all := withCondition(slices.Clone(n.Conditions), c)
+	all = slices.DeleteFunc(all, func(c storedCondition) bool { return c.Uses < 0 })
+	if len(all) > maxConditions || !fitsIn(maxConditionBytes, all) {
+		n.Incomplete = true
+		return
+	}
+
+	n.Conditions = all
+}
+
+// withCondition adds the Uses of a condition to a list, and removes it from there if the sum is 0.
+func withCondition(all []storedCondition, c storedCondition) []storedCondition {
+	i := slices.IndexFunc(all, c.equals)
+	if i < 0 {
+		return append(all, c)
+	}
+
+	all[i].Uses += c.Uses
+	if all[i].Uses == 0 {
+		return slices.Delete(all, i, i+1)
+	}
+
+	return all
+}
+
+// equals compares two conditions without their Uses. The other members follow from the compared ones.
+func (c *storedCondition) equals(other storedCondition) bool {
+	return c.Version == other.Version && c.Follows == other.Follows && c.Filter == other.Filter &&
+		bytes.Equal(c.Base, other.Base) && bytes.Equal(c.Draft, other.Draft) &&
+		slices.EqualFunc(c.Stepped, other.Stepped, slices.Equal)
+}
+
+// maxConditions limits the work of a review.
+const maxConditions = 100
+
+// testsHidden reports whether a mask hides a path of a condition, or might.
+func (n *draftNotes) testsHidden(mask *redaction.Mask) bool {
+	if mask != nil && n.Incomplete {
+		return true
+	}
+
+	return slices.ContainsFunc(n.Conditions, func(c storedCondition) bool {
+		return slices.ContainsFunc(c.Paths, mask.Affects)
+	})
+}
+
+// maxTestedBytes limits the data that all conditions of a draft read together.
+const maxTestedBytes = 2 << 20
+
+// conditions evaluates the conditions of a draft on its original. Those beyond a limit are one item without a filter.
+func (c *draftContent) conditions(v *op.View, draft, original *Header) (all []Condition) {
+	var live canon.Value
+	if len(c.notes.Conditions) > 0 {
+		live = parseContent(c.live)
+	}
+
+	for read := 0; len(all) < len(c.notes.Conditions) && read < maxTestedBytes; {
+		op.TurnOf(v).Yield()
+		stored := &c.notes.Conditions[len(all)]
+		data := threeway.Pick(live, stored.Paths).Append(nil)
+		all = append(all, Condition{If: stored.Filter, Holds: stored.holds(v, original, data)})
+		read += len(data)
+	}
+
+	if c.notes.Incomplete || len(all) < len(c.notes.Conditions) {
+		all = append(all, Condition{Holds: original.Version == draft.BaseVersion})
+	}
+
+	return all
+}
+
+// holds reports whether the data of an original match the condition, after the changes that the draft had before it.
+func (c *storedCondition) holds(v *op.View, original *Header, data []byte) bool {
+	filter, f := search.ParseCondition(c.Filter, "/if")
+	if f != nil {
+		return false
+	}
+
+	if len(c.Base) > 0 {
+		m := mergeData(nil, c.Base, c.Draft, data, threeway.Draft)
+		m.applySteps(c.Stepped)
+		data = m.result.Append(nil)
+	}
+
+	h := *original
+	h.Version = c.Version + original.Version - c.Follows
+	if original.Version == c.Follows {
+		h.UpdatedAt = c.UpdatedAt
+	}
+
+	return filter.Matches(&search.Document{Property: h.Property, Data: data}, op.TurnOf(v).Yield)
+}
+
+var conditionFails = fault.Reason("merge-condition",
+	"the object no longer matches the condition of a change in the draft; see environment.diff, and reject the draft "+
+		"or undo that change")
+
+// falseCondition is the answer for a draft with a condition that does not hold.
+const falseCondition = "false"
+
+// checkConditions returns an error unless the caller can see all conditions of the draft, and they hold.
+func (m *Merge) checkConditions(tx *op.Tx, mask *redaction.Mask) error {
+	if !current(tx, m.draft).Proposed.Tests {
+		return nil
+	}
+
+	h := m.original
+	live := current(tx, m.original)
+	elementsWork.Charge(tx, live.Size)
+	about := []string{"merge if", mask.Encode(), strconv.FormatUint(h.Version, 10), string(h.ID), string(h.OwnerID)}
+	answer, err := askAbout(tx, about, func(r *op.Rehearsal, texts [][]byte) ([]byte, error) {
+		content := draftContentOf(texts)
+		if content.notes.testsHidden(mask) {
+			return []byte(hiddenCondition), nil
+		}
+
+		if slices.ContainsFunc(content.conditions(r.View, m.draft, h), func(c Condition) bool { return !c.Holds }) {
+			return []byte(falseCondition), nil
+		}
+
+		return nil, nil
+	}, versionsOf(tx, m.draft).texts(tx, live)...)
+
+	switch string(answer) {
+	case hiddenCondition:
+		return HiddenChanges(m.draft.ID)
+	case falseCondition:
+		return fault.New(fault.PreconditionFailed, "%s", conditionFails)
+	}
+
+	return err
+}
