@@ -27,7 +27,7 @@ type merge struct {
 	yes          bool
 }
 
-var resolutions = []string{branch.ResolveDraft, branch.ResolveOriginal, branch.ResolveReject}
+var resolutions = []string{branch.ResolveDraft, branch.ResolveOriginal, branch.ResolveBoth, branch.ResolveReject}
 
 const mergeHelp = "\n\nThe command shows the diff and asks. It merges exactly the states that it has shown, and fails if one of them has changed. " +
 	"Without a terminal it needs --yes, --dry-run or --items. More than 500 changes or 2 MiB are merged in steps, each of them all or none, " +
@@ -45,7 +45,8 @@ func newMerge(target *remote.Target) *cobra.Command {
 	f.Lookup("items").Usage = "changes that you have reviewed, each with id, state and optionally resolve; at most 500"
 	f.StringSliceVar(&m.only, "object-ids", nil, "merge only the changes of these objects")
 	f.StringSliceVar(&m.except, "except", nil, "leave the changes of these objects in the branch")
-	f.StringVar(&m.resolve, "resolve", "", "draft or original: the side that wins the conflicts; reject: end the changes without merging them")
+	f.StringVar(&m.resolve, "resolve", "", "draft or original: the side that wins the conflicts; "+
+		"both: apply the draft's add, insert and remove to the original; reject: end the changes without merging them")
 	f.BoolVarP(&m.yes, "yes", "y", false, "do not ask for confirmation")
 	_ = c.RegisterFlagCompletionFunc("resolve", cobra.FixedCompletions(resolutions, cobra.ShellCompDirectiveNoFileComp)) // the flag exists
 	m.command = c
@@ -85,7 +86,9 @@ func (m *merge) checkFlags(in *branch.MergeInput) error {
 	case flags.Changed("object-ids") && len(m.only) == 0: // an empty variable must not select all changes
 		return &failure.UsageError{Key: "--object-ids", Problem: "is empty", Fix: "omit it to merge all changes"}
 	case flags.Changed("resolve") && !slices.Contains(resolutions, m.resolve):
-		return &failure.UsageError{Key: "--resolve", Problem: "has an unknown value", Fix: "use draft, original or reject"}
+		return &failure.UsageError{
+			Key: "--resolve", Problem: "has an unknown value", Fix: "use draft, original, both or reject",
+		}
 	case in.Level != "" && in.ScopeID == "":
 		return &failure.UsageError{Key: "--level", Problem: "requires --scope-id"}
 	}
@@ -167,7 +170,7 @@ func (m *merge) checkMergeable(changes []*branch.Change) error {
 		return fault.New(fault.MergeConflict, "nothing was merged because of conflicts in %s; add --resolve draft or --resolve original, or --except %s",
 			count(len(conflicts), "object"), strings.Join(conflicts, ","))
 	}
-	return nil
+	return checkConditions(changes, m.resolve)
 }
 
 func (m *merge) question(changes, steps int) string {

@@ -66,6 +66,7 @@ func (t *text) change(c *branch.Change) {
 			t.line("  by %s for %s", t.principal(author.ActorID), t.principal(author.PrincipalID))
 		}
 	}
+
 	before, after := sides(c)
 	t.members("", before, after)
 	for _, file := range c.Files {
@@ -77,6 +78,7 @@ func (t *text) change(c *branch.Change) {
 	for _, conflict := range c.Conflicts {
 		t.conflict(c, conflict)
 	}
+	t.conditions(c)
 	if cascades(c) {
 		t.line("  ! cascades: objects that refer to it are deleted too")
 	}
@@ -153,6 +155,10 @@ func (t *text) conflict(c *branch.Change, conflict objects.Conflict) {
 	t.line("      base:     %s", shown(conflict.Base))
 	t.line("      draft:    %s", shown(conflict.Draft))
 	t.line("      original: %s", shown(conflict.Original))
+	if conflict.Combines {
+		t.line("      both:     %s", shown(conflict.Both))
+	}
+
 	for _, place := range places(op.JSON(conflict.Base), op.JSON(conflict.Original)) {
 		t.line("      ~ original %s", place)
 	}
