@@ -159,8 +159,11 @@ function sharingFields(signal) {
  */
 function leftOut(left) {
   const hidden = left.filter((p) => p.change.hidden).length;
-  const open = left.length - hidden;
+  const failed = left.filter((p) => p.fails).length;
+  const open = left.length - hidden - failed;
   return [
+    failed > 0 && h("p", { class: "band warning" },
+      `Not included: ${count(failed, "change")} with a condition that is no longer true.`),
     open > 0 && h("p", { class: "band warning" }, `Not included: ${count(open, "change")} with conflicts. Choose a side for each first.`),
     hidden > 0 && h("p", { class: "band warning" }, `Not included: ${count(hidden, "change")} with hidden parts, which you can only reject.`),
   ];

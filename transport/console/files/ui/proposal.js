@@ -25,16 +25,21 @@ export const authorNames = (authors) =>
  */
 function conflictTable(conflicts) {
   const rows = conflicts.map((c) => ({ path: c.path, base: JSON.stringify(c.base), draft: JSON.stringify(c.draft), original: JSON.stringify(c.original) }));
+  const combined = new Map(conflicts.map((c) => [c.path, JSON.stringify(c.both)]));
+  const both = {
+    title: "Both", cell: (/** @type {Row} */ c) => excerpt("span", combined.get(c.path), c.original), wrap: true,
+  };
   return table(rows, { label: "Conflicts", columns: [
     { title: "Conflict in", cell: (c) => h("code", {}, visibleText(c.path)), wrap: true },
     { title: "Base", cell: (c) => excerpt("span", c.base, c.draft), wrap: true },
     { title: "Draft", cell: (c) => excerpt("span", c.draft, c.base), wrap: true },
     { title: "Original", cell: (c) => excerpt("span", c.original, c.base), wrap: true },
+    ...conflicts.some((c) => c.combines) ? [both] : [],
   ] });
 }
 
 /**
- * Returns the conflicts of a change, and the labels of the choices draft and original.
+ * Returns the conflicts of a change, and the labels of the choices.
  * @param {Change} change
  * @returns {{view: Child, labels: Record<string, string>}}
  */
@@ -53,8 +58,17 @@ function conflictsOf({ change, conflicts }) {
       labels: { draft: "Restore it with the draft's changes", original: "Leave it deleted" },
     };
   }
-  return { view: conflictTable(conflicts), labels: { draft: "Use the draft's values", original: "Keep the original's values" } };
+  /** @type {Record<string, string>} */
+  const labels = { draft: "Use the draft's values", original: "Keep the original's values" };
+  if (/** @type {Row[]} */ (conflicts).every((c) => c.combines)) labels.both = "Keep the changes of both";
+  return { view: conflictTable(conflicts), labels };
 }
+
+/** @param {Change} change */
+const conditionsOf = ({ conditions = [] }) => /** @type {Row[]} */ (conditions).map((c) =>
+  h("p", { class: c.holds ? "note" : "band warning" },
+    c.holds ? "Only if " : "You can only reject this change, because this is no longer true: ",
+    c.if ? h("code", {}, visibleText(c.if)) : "the original is unchanged"));
 
 /** @param {Change} change */
 function fieldsOf(change) {
@@ -76,7 +90,7 @@ function filesOf({ id, files = [], more_files: more }) {
 
 /** A change in the state in which it is shown. A newer state gets a new Proposal, and so is never selected. */
 export class Proposal {
-  /** The side that wins the conflicts: draft, original, or empty. */
+  /** The choice for the conflicts: draft, original, both, or empty. */
   resolve = "";
   #warning = h("p", { class: "band warning", hidden: true });
 
@@ -98,11 +112,18 @@ export class Proposal {
       this.#warning,
       change.hidden && h("p", { class: "band warning" }, "A part of this change is hidden from you, so you can only reject it."),
       change.cascades && h("p", { class: "band warning" }, "This also deletes the objects that refer to it."),
+      conditionsOf(change),
       hiddenPaths(change.redacted), fieldsOf(change), filesOf(change), change.conflicts.length > 0 && this.#conflicts(selectable && !change.hidden));
+  }
+
+  /** Whether a condition of the change is no longer true. */
+  get fails() {
+    return !!this.change.conditions?.some((c) => !c.holds);
   }
 
   /** Whether a merge can take the change as it is selected. */
   get mergeable() {
+    if (this.fails) return false;
     return !this.change.hidden && (this.change.conflicts.length === 0 || this.resolve !== "");
   }
 
