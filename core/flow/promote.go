@@ -171,6 +171,13 @@ func (in *PromoteInput) take(tx *op.Tx, e *environments.Environment, id urn.ID) 
 	if h.HomeID != e.ScopeID {
 		return fault.InvalidInput("", "invalid", "the object was not created in this environment, or it was promoted already")
 	}
+
+	return in.release(tx, e, h)
+}
+
+// release is take for an object of the environment, without the checks of the caller's level on it.
+func (in *PromoteInput) release(tx *op.Tx, e *environments.Environment, h *objects.Header) error {
+	id := h.ID
 	var blocked error
 	if in.ScopeID != "" {
 		blocked = checkChannels(tx, in.ScopeID, h, e.ID) // its stages in the environment count only now
@@ -183,14 +190,20 @@ func (in *PromoteInput) take(tx *op.Tx, e *environments.Environment, id urn.ID) 
 		return nil
 	}
 	project := tenancy.ProjectInput{ID: in.ScopeID, ObjectID: id, Level: in.Level}
-	if err := op.Require(tenancy.Project.Operation, tx.View(), project); err != nil {
-		return err
-	}
-	if err := tx.CheckRules(objects.ActionPromote, op.Target{Entity: op.EntityScope, ID: in.ScopeID, Type: h.Type}); err != nil {
+	if err := mayShareInto(tx, h, project); err != nil {
 		return err
 	}
 	_, err := tenancy.ProjectWith(tx, project, func(*op.Tx, urn.ID, *objects.Header) error { return blocked })
 	return err
+}
+
+// mayShareInto returns an error unless the caller may promote an object into the scope of a share.
+func mayShareInto(tx *op.Tx, h *objects.Header, project tenancy.ProjectInput) error {
+	if err := op.Require(tenancy.Project.Operation, tx.View(), project); err != nil {
+		return err
+	}
+
+	return tx.CheckRules(objects.ActionPromote, op.Target{Entity: op.EntityScope, ID: project.ID, Type: h.Type})
 }
 
 // testedByPromotion returns the objects of a dry run, whose content has passed or failed the checks.

@@ -62,6 +62,7 @@ func demote(tx *op.Tx, h *objects.Header, home urn.ID) error {
 	if scope.Archived {
 		return fault.New(fault.RollbackConflict, "%s", homeDiscarded)
 	}
+
 	_, related := state.First(tuple.Granting(tx, h.ID, ""))
 	shared := state.Any(tenancy.Shares(tx, h.ID).Each, func(s *tenancy.Projection) bool {
 		state.Charge(tx, state.RecordWork)
@@ -71,12 +72,17 @@ func demote(tx *op.Tx, h *objects.Header, home urn.ID) error {
 	if h.OwnerID != p.By || ruled || h.OrgID != scope.ParentID || shared || related || share.Any(tx, h.ID, tx.Time()) {
 		return fault.New(fault.RollbackConflict, "%s", usedOutside)
 	}
-	if err := tx.RequireLevel("rollback", op.Own, op.Object(h.ID)); err != nil {
-		return err
+
+	if objects.ReversibleHandover(tx.View(), h.ID) == nil {
+		if err := tx.RequireLevel("rollback", op.Own, op.Object(h.ID)); err != nil {
+			return err
+		}
 	}
 	if err := tx.RequireLevel("rollback", op.Admin, op.Scope(home)); err != nil {
 		return err
 	}
+
+	objects.EndHandover(tx, h.ID)
 	tenancy.UnprojectAll(tx, h.ID, "", 1)
 	return nil
 }

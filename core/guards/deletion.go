@@ -54,10 +54,6 @@ func mayRollBackTarget(call op.Applied) bool {
 	return bytes.Contains(call.Output, []byte(`"entity":"`+op.EntityObject+`"`)) && mayRestrict(call)
 }
 
-func mayMergeDeletion(call op.Applied) bool {
-	return bytes.Contains(call.Output, []byte(`"`+branch.Deleted+`"`)) && mayRestrict(call)
-}
-
 // restriction is a reference with on_delete restrict, and the contract that declares it.
 type restriction struct {
 	contract *contract.Contract

@@ -2,6 +2,7 @@ package guards
 
 import (
 	"bytes"
+	"maps"
 	"slices"
 
 	"github.com/weir-store/weir/core/canon"
@@ -28,7 +29,7 @@ func shareExaminers() []op.Examiner {
 		op.Examine(portable.Upsert, ofUpsertedData).If("", mayExamineUpsert),
 		op.Examine(portable.Import, ofImportedData).If("", mayExamineImport),
 		op.Examine(flow.Promote, ofPromote).If("scope_id", mayPromotePersonal),
-		op.Examine(branch.Merge, ofMerge).If("", mayExamineMerge),
+		op.Examine(branch.Merge, ofMerge),
 		op.Examine(environments.Create, ofEnvironment).If("object_ids", namesNoOrg),
 		op.Examine(temporal.Create, ofRollbackCreate).If("", mayExamineRollbackCreate),
 		op.Examine(environments.Restore, ofRollback[environments.RestoreInput]).If("", mayExamineRollback),
@@ -99,10 +100,6 @@ func mayRollBackShare(call op.Applied) bool {
 	return bytes.Contains(call.Output, []byte(`"entity":"`+tenancy.EntityProjection+`"`))
 }
 
-func mayExamineMerge(call op.Applied) bool {
-	return (call.ID("scope_id") != "" && mayPromotePersonal(call)) || mayMergeDeletion(call)
-}
-
 func mayExamineRollback(call op.Applied) bool {
 	return mayRollBackShare(call) || mayRollBackTarget(call) || mayRestoreInvalid(call)
 }
@@ -169,14 +166,19 @@ func ofPromote(v *op.View, in flow.PromoteInput, out flow.Promotions) []finding 
 }
 
 func ofMerge(v *op.View, in branch.MergeInput, out branch.Merged) []finding {
-	var created []urn.ID
+	created := map[urn.ID][]urn.ID{}
 	for _, r := range out.Items {
 		if r.Result == branch.Created {
-			created = append(created, r.ID)
+			created[in.ScopeOf(r)] = append(created[in.ScopeOf(r)], r.ID)
 		}
 	}
 
-	return append(ofShares(v, in.ScopeID, "/scope_id", created...), ofMergedDeletions(v, out)...)
+	var found []finding
+	for _, scope := range slices.Sorted(maps.Keys(created)) {
+		found = append(found, ofShares(v, scope, "/scope_id", created[scope]...)...)
+	}
+
+	return slices.Concat(found, ofMergedDeletions(v, out), ofSplitCommands(v, in, out))
 }
 
 func ofEnvironment(v *op.View, in environments.CreateInput, out environments.Environment) []finding {

@@ -25,8 +25,8 @@ var authorships = state.TableOn(key.Declare(key.Space{ID: 0xE20C, Layer: "enviro
 	return []any{a.ObjectID, string(a.Author.PrincipalID), string(a.Author.ActorID)}
 })
 
-// maxAuthors is the number of authors that a review and a merged version name.
-const maxAuthors = 100
+// MaxAuthors is the number of authors that a review and a merged version name.
+const MaxAuthors = 100
 
 // noteAuthor adds the caller to the authors of an object in a branch, or of the parent of a file.
 func noteAuthor(tx *op.Tx, h *Header) {
@@ -40,7 +40,7 @@ func noteAuthor(tx *op.Tx, h *Header) {
 // AuthorsOf returns the first authors of an object in a branch, in the order of their IDs.
 func AuthorsOf(v state.View, object urn.ID) []Author {
 	authors := []Author{}
-	for _, a := range state.Take(authorships.Under(v, object), maxAuthors) {
+	for _, a := range state.Take(authorships.Under(v, object), MaxAuthors) {
 		state.Charge(v, state.RecordWork)
 		authors = append(authors, a.Author)
 	}

@@ -31,7 +31,8 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Object]{
 	Summary: "Create an object that you own.",
 	Doc: "Only you can see it unless you share it. It belongs to the organization in the header Weir-Org, or to the organization of your API key. Without either, it belongs to your only " +
 		"organization if that has owns_objects, else to none. With environment_id, it belongs to the organization of the environment, in which you need the level write. " +
-		"With scope_id, you need the rights and the permission scope for scope.project. " + ScopeSelectsOrg,
+		"With scope_id, you need the rights and the permission scope for scope.project. " + ScopeSelectsOrg +
+		scopeInBranch,
 	Route:    "POST /v1/objects",
 	Status:   201,
 	Access:   op.On(op.Anyone("create"), func(in CreateInput) op.Target { return op.NewObject(in.Type) }).Impersonable().InBranches(op.OwnObjects),
@@ -155,7 +156,8 @@ var CreateMany = op.NewCommand(Ops, op.Spec[CreateManyInput, CreateManyOutput]{
 	Schema:  3,
 	Summary: "Create several objects in one step; if one fails, none is created.",
 	Doc: "An error names the item that caused it by its index. " +
-		"With scope_id, you need the rights and the permission scope for scope.project. " + ScopeSelectsOrg,
+		"With scope_id, you need the rights and the permission scope for scope.project. " + ScopeSelectsOrg +
+		scopeInBranch,
 	Route:    "POST /v1/objects/bulk",
 	Status:   201,
 	Access:   op.Anyone("create").Impersonable().InBranches(op.OwnObjects),

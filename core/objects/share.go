@@ -2,6 +2,7 @@ package objects
 
 import (
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -10,6 +11,8 @@ import (
 // ScopeSelectsOrg is a part of the documentation of each command with op.WithScopeOfNew.
 const ScopeSelectsOrg = "If the organization of scope_id has turned personal_objects off, " +
 	"and you have accepted your membership in it, the call works as with the header Weir-Org."
+
+const scopeInBranch = " In a branch, scope_id takes effect at the merge, and needs no permission scope."
 
 // ValidateShare checks the members scope_id and level of a command that creates objects in an environment, which may be empty.
 func ValidateShare(scope urn.ID, level string, environment urn.ID) *fault.Fault {
@@ -21,6 +24,9 @@ func ValidateShare(scope urn.ID, level string, environment urn.ID) *fault.Fault 
 	}
 	return nil
 }
+
+// ProposesShares reports whether the member scope_id of a call takes effect only at the merge of its branch.
+func ProposesShares(tx *op.Tx) bool { return tx.Branch() != "" && feature.ReviewedMerges.Enabled(tx) }
 
 // mayShare returns an error unless the caller may share into a scope, which may be empty.
 func mayShare(tx *op.Tx, scope urn.ID) error {
@@ -35,6 +41,11 @@ func shareNew(tx *op.Tx, o *Object, scope urn.ID, level string) error {
 	if scope == "" {
 		return nil
 	}
+
+	if ProposesShares(tx) {
+		return ProposeShare(tx, o.ID, scope, level)
+	}
+
 	return state.Wired[Wiring](tx).ShareNew(tx, o, scope, level)
 }
 

@@ -9,6 +9,10 @@ import (
 
 // MayShare returns an error unless the caller could call Project for the member scope_id of its input.
 func MayShare(tx *op.Tx, scope urn.ID) error {
+	if objects.ProposesShares(tx) {
+		return atScopeID(mayPropose(tx, scope))
+	}
+
 	return atScopeID(op.Require(Project.Operation, tx.View(), ProjectInput{ID: scope}))
 }
 

@@ -7,10 +7,10 @@ import (
 	"github.com/weir-store/weir/core/environments"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
-	"github.com/weir-store/weir/core/objects/references"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -25,7 +25,7 @@ type Change struct {
 	ID     urn.ID `json:"id" doc:"the original, or the new object"`
 	Type   string `json:"type" doc:"its type"`
 	Change string `json:"change" doc:"created, changed or deleted"`
-	State  string `json:"state" doc:"for environment.merge; it changes with the draft, its files and its original"`
+	State  string `json:"state" doc:"for environment.merge; it changes with the draft, its files, its original and its referrers"`
 	objects.Comparison
 	Draft     *objects.DraftInfo `json:"draft,omitempty" doc:"the draft; absent for a new object"`
 	Authors   []NamedAuthor      `json:"authors" doc:"the principals and agents that changed it; at most 100"`
@@ -33,6 +33,14 @@ type Change struct {
 	MoreFiles bool               `json:"more_files,omitempty" doc:"true if it may have further files; file.list has all"`
 	Cascades  *bool              `json:"cascades,omitempty" doc:"for a deletion: whether it also deletes objects that refer to this one, as far as you can read them"`
 	Size      uint64             `json:"size" doc:"the bytes that it counts towards the limit of one merge"`
+
+	Requests     []Request       `json:"requests,omitempty" doc:"the newest calls that changed it, the oldest first; at most 20"`
+	MoreRequests bool            `json:"more_requests,omitempty" doc:"true if earlier calls may have changed it too"`
+	Referrers    *Referrers      `json:"referrers,omitempty" doc:"for a deletion: the objects that it deletes by cascade; absent if there can be none"`
+	ProposedBy   urn.ID          `json:"proposed_by,omitempty" doc:"the owner of a new object after a merge with keep_authors; absent if others have changed it"`
+	ScopeID      urn.ID          `json:"scope_id,omitempty" doc:"the scope that a new object has named, into which the merge shares it"`
+	Level        string          `json:"level,omitempty" doc:"the highest level for the members of that scope; read if absent"`
+	Public       *tenancy.Public `json:"public,omitempty" doc:"the public access of that scope; absent if it has none"`
 }
 
 // Columns implements op.Tabular.
@@ -54,8 +62,9 @@ var Diff = op.NewQuery(Ops, op.Spec[DiffInput, op.Page[Change]]{
 	if err != nil {
 		return none, err
 	}
+
 	ids, more := candidates(v, e.ScopeID, urn.ID(in.Cursor))
-	r := &review{v: v}
+	r := &review{v: v, trail: newTrail(v, e.ScopeID)}
 	defer r.recordReads()
 	for i, id := range ids {
 		op.TurnOf(v).Yield()
@@ -63,13 +72,14 @@ var Diff = op.NewQuery(Ops, op.Spec[DiffInput, op.Page[Change]]{
 		if !ok { // before the test for a full page, whose cursor would reveal a hidden draft
 			continue
 		}
-		if len(r.items) == in.Size() || r.shown > pageBytes || r.read > readBytes {
+		if len(r.items) == in.Size() || r.shown > pageBytes || r.read > readBytes || r.trail.read > readEntries {
 			return op.NewPage(r.items, op.Cursor(ids[i-1])), nil
 		}
 		if err := r.add(id, p); err != nil {
 			return none, err
 		}
 	}
+
 	if more {
 		return op.NewPage(r.items, op.Cursor(ids[len(ids)-1])), nil
 	}
@@ -101,12 +111,16 @@ const (
 	readBytes = 8 << 20
 )
 
+// readEntries is the number of audit entries after which a page ends.
+const readEntries = 50_000
+
 // maxFiles is the number of files that an item shows.
 const maxFiles = 100
 
 // review is one page of a diff.
 type review struct {
 	v           *op.View
+	trail       *trail
 	items       []Change
 	shown, read uint64
 }
@@ -139,11 +153,18 @@ func (r *review) add(id urn.ID, p proposal) (err error) {
 		return nil
 	}
 
+	var effects string
 	if h.Deletes {
-		item.Cascades = new(references.Preview{}.Cascades(v, id))
+		effects = r.addReferrers(&item, p.original)
 		item.State = p.state(*item.Cascades)
+	} else if p.original == nil {
+		effects = r.addDestination(&item, h)
 	}
+
+	item.State += effects
 	item.FieldState = cmp.Or(item.FieldState, item.State)
+	item.Requests, item.MoreRequests = r.trail.requestsOf(h)
+
 	encoded, err := op.Marshal(item)
 	r.items, r.shown = append(r.items, item), r.shown+uint64(len(encoded))
 	return err

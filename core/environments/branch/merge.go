@@ -1,6 +1,7 @@
 package branch
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 
@@ -9,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
@@ -45,10 +47,18 @@ type Item struct {
 type MergeInput struct {
 	environments.Input
 	Items   []Item `json:"items" op:"required,min=1,max=500" doc:"the changes to merge: at most 500, with 2 MiB of data"`
-	ScopeID urn.ID `json:"scope_id,omitempty" op:"id=scp|org" doc:"a scope to share the new objects into, as in environment.promote"`
+	ScopeID urn.ID `json:"scope_id,omitempty" op:"id=scp|org" doc:"a scope to share the new objects into that have not named one, as in environment.promote"`
 	Level   string `json:"level,omitempty" op:"enum=read|write|admin" doc:"highest level for the members of the scope; read if absent"`
 	DryRun  bool   `json:"dry_run,omitempty" doc:"report the result for each item, without changing anything"`
+
+	KeepAuthors bool      `json:"keep_authors,omitempty" op:"schema=2,since=13" doc:"each new object belongs to its proposed_by in environment.diff, who must be allowed to create and share it too"`
+	ReferrerIDs *[]urn.ID `json:"referrer_ids,omitempty" op:"max=5000,id=obj,schema=2,since=13" doc:"the referrers in environment.diff; with them, a deletion still merges after some of its referrers have gone"`
 }
+
+func (in *MergeInput) referrerIDs() []urn.ID { return optional.Or(in.ReferrerIDs, nil) }
+
+// ScopeOf returns the scope into which the merge shares the new object of a result; empty if there is none.
+func (in *MergeInput) ScopeOf(r MergeResult) urn.ID { return cmp.Or(r.ScopeID, in.ScopeID) }
 
 func (in *MergeInput) validate() *fault.Fault {
 	listed := make(map[urn.ID]bool, len(in.Items))
@@ -78,20 +88,25 @@ type MergeResult struct {
 	Result  string `json:"result,omitempty" doc:"created, changed, deleted, rejected, or unchanged if the live object needed no change; absent unless allowed"`
 	Version uint64 `json:"version,omitempty" doc:"the version of a created or changed object"`
 	Code    string `json:"code,omitempty" doc:"in a dry run, the code of the error that would refuse it"`
+
+	OwnerID   urn.ID     `json:"owner_id,omitempty" doc:"with keep_authors: the owner of a created object"`
+	ScopeID   urn.ID     `json:"scope_id,omitempty" doc:"the scope of a created object, if it has named one"`
+	Referrers *Referrers `json:"referrers,omitempty" doc:"for a deletion: the objects that it deletes by cascade; absent if there can be none"`
 }
 
 // Merged is the output of Merge.
 type Merged struct {
 	Items  []MergeResult   `json:"items" doc:"the results, in the order of the request"`
 	DryRun bool            `json:"dry_run" doc:"whether this was a dry run, which changes nothing"`
-	Public *tenancy.Public `json:"public,omitempty" doc:"the public access of scope_id, by which others than its members read the new objects; absent if it has none"`
+	Public *tenancy.Public `json:"public,omitempty" doc:"the public access of a scope of the new objects, by which others than its members read them; absent if there is none"`
 	op.Examined
 }
 
 // Merge makes reviewed changes of a branch live.
 var Merge = op.NewCommand(Ops, op.Spec[MergeInput, Merged]{
 	Name: "merge", Since: feature.Branches, Summary: "Make reviewed changes of a branch live, as your own writes.",
-	Route: "POST /v1/environments/{id}/merge",
+	Schema: 2,
+	Route:  "POST /v1/environments/{id}/merge",
 	Doc: "All items are merged, or none; an error names the item by its index. An original keeps the changes that it has had since the draft was created. " +
 		"For each object you need the level and the permission scope of object.update, object.delete or environment.promote, and all their guards apply. " +
 		"Agents and impersonations cannot merge.",
@@ -117,15 +132,11 @@ var Merge = op.NewCommand(Ops, op.Spec[MergeInput, Merged]{
 	}
 	op.EndProbe(tx)
 	tx.ManyKeys = true
-	m := &merger{tx: tx, in: &in, branch: e, results: make([]MergeResult, len(in.Items))}
+	m := newMerger(tx, &in, e)
 	if err := tx.AttemptOrPreview(in.DryRun, m.run); err != nil {
 		return none, err
 	}
-	out := Merged{Items: m.results, DryRun: in.DryRun}
-	if slices.ContainsFunc(m.results, func(r MergeResult) bool { return r.Result == Created }) {
-		out.Public = tenancy.PublicOf(tx, in.ScopeID)
-	}
-	return out, nil
+	return Merged{Items: m.results, DryRun: in.DryRun, Public: publicOf(tx, &in, m.results)}, nil
 })
 
 // testedByMerge returns the objects that a merge has compared without changing them.

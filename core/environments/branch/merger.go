@@ -7,6 +7,7 @@ import (
 
 	"github.com/weir-store/weir/core/environments"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/flow"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/change"
@@ -14,6 +15,7 @@ import (
 	"github.com/weir-store/weir/core/objects/unique"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
 )
 
 // itemWork is the price of an item, without its writes, its content and its access decisions.
@@ -27,6 +29,29 @@ type merger struct {
 	results []MergeResult
 	// written is the size of the changed data.
 	written uint64
+	// indexes has the position of each item, and accepted the referrers of the input. digest caches digestOfInput.
+	indexes  map[urn.ID]int
+	accepted map[urn.ID]bool
+	digest   string
+	// applied counts the successful steps, and named the referrers in their results.
+	applied, named int
+}
+
+func newMerger(tx *op.Tx, in *MergeInput, branch *environments.Environment) *merger {
+	m := &merger{
+		tx: tx, in: in, branch: branch, results: make([]MergeResult, len(in.Items)),
+		indexes: map[urn.ID]int{}, accepted: map[urn.ID]bool{},
+	}
+
+	for i, item := range in.Items {
+		m.indexes[item.ID] = i
+	}
+
+	for _, id := range in.referrerIDs() {
+		m.accepted[id] = true
+	}
+
+	return m
 }
 
 // step is an item that has passed the checks which precede its writes.
@@ -36,6 +61,9 @@ type step struct {
 	// result is the value of MergeResult.Result, and merge is set for a draft that is not rejected.
 	result string
 	merge  *objects.Merge
+	// destination is set for a new object, and cascade for a deletion.
+	destination destination
+	cascade     reviewedCascade
 }
 
 // order lists the results in the order of their steps: an update can refer to a new object, and drop a reference to a deleted one.
@@ -62,6 +90,12 @@ func (m *merger) run() error {
 		}
 	}
 	defer func() { m.tx.Promoted = nil }()
+
+	steps, err := m.checkReviewer(steps)
+	if err != nil {
+		return err
+	}
+
 	if err := m.applyAll(steps); err != nil {
 		return err
 	}
@@ -94,6 +128,11 @@ func (m *merger) plan(index int) (*step, error) {
 	if err := tx.RequireLevel("read", op.Read, op.Object(item.ID)); err != nil {
 		return nil, err
 	}
+
+	if feature.ReviewedMerges.Enabled(tx) {
+		item.State, _ = splitState(item.State)
+	}
+
 	p, ok := findProposal(tx.View(), m.branch.ScopeID, item.ID)
 	isReviewed, err := p.hasFieldState(tx, ok, item.State)
 	switch {
@@ -108,7 +147,12 @@ func (m *merger) plan(index int) (*step, error) {
 	case p.hasHiddenFiles(tx.View(), math.MaxInt) || p.original == nil && tx.View().Mask(item.ID) != nil:
 		return nil, objects.HiddenChanges(item.ID)
 	case p.original == nil:
-		return &step{proposal: p, index: index, result: Created}, op.Require(flow.Promote.Operation, tx.View(), flow.PromoteInput{})
+		s := &step{proposal: p, index: index, result: Created}
+		if err := op.Require(flow.Promote.Operation, tx.View(), flow.PromoteInput{}); err != nil {
+			return nil, err
+		}
+
+		return s, m.planDestination(s)
 	}
 
 	merge, err := p.object.PlanMerge(tx, p.original, resolutions[item.Resolve])
@@ -122,7 +166,8 @@ func (m *merger) plan(index int) (*step, error) {
 	if err := s.checkRights(tx); err != nil {
 		return nil, err
 	}
-	return s, nil
+
+	return s, m.planCascade(s)
 }
 
 // checkRights returns an error unless the caller could make the changes of the original with its own calls.
@@ -180,8 +225,17 @@ func (m *merger) applyAll(steps []*step) error {
 }
 
 // checkCascade refuses a deletion that cascades, unless the review has shown that. It follows the earlier steps, which can add referrers.
-func (m *merger) checkCascade(s *step) error {
-	if s.result != Deleted || m.in.Items[s.index].State == s.state(true) || !(references.Preview{}).Cascades(m.tx.View(), s.original.ID) {
+func (m *merger) checkCascade(s *step, result *MergeResult) (err error) {
+	if s.result != Deleted {
+		return nil
+	}
+
+	if feature.ReviewedMerges.Enabled(m.tx) {
+		result.Referrers, err = m.checkReferrers(s)
+		return err
+	}
+
+	if m.in.Items[s.index].State == s.state(true) || !(references.Preview{}).Cascades(m.tx.View(), s.original.ID) {
 		return nil
 	}
 	return fault.New(fault.VersionConflict,
@@ -191,17 +245,16 @@ func (m *merger) checkCascade(s *step) error {
 // apply makes the writes of a step, and sets its result.
 func (m *merger) apply(s *step) error {
 	state.Charge(m.tx, itemWork)
-	var version uint64
+	result := MergeResult{ID: m.in.Items[s.index].ID, Allowed: true, Result: s.result}
 	switch s.result {
 	case Rejected:
 		s.object.Delete(m.tx, objects.ReasonRejected)
 	case Created:
-		if err := flow.PromoteObject(m.tx, m.branch, s.object.ID, m.in.ScopeID, m.in.Level); err != nil {
+		if err := m.promote(s, &result); err != nil {
 			return err
 		}
-		version = s.object.Version
 	default:
-		if err := m.checkCascade(s); err != nil {
+		if err := m.checkCascade(s, &result); err != nil {
 			return err
 		}
 		h, size, err := s.merge.Apply(m.tx)
@@ -213,9 +266,12 @@ func (m *merger) apply(s *step) error {
 		}
 		m.written += size
 		if s.result == Changed {
-			version = h.Version
+			result.Version = h.Version
 		}
 	}
-	m.results[s.index] = MergeResult{ID: m.in.Items[s.index].ID, Allowed: true, Result: s.result, Version: version}
+
+	m.results[s.index] = result
+	m.applied++
+
 	return nil
 }

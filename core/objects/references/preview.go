@@ -178,3 +178,23 @@ func MayCascade(v state.View, typ string, org urn.ID) (may bool) {
 
 	return may
 }
+
+// Summarize returns the result of fn for all referrers that List would find. Like Ask, it leaves a long search to the
+// rehearsal, and the result then enters the log. about must name all else that fn depends on.
+func (p Preview) Summarize(
+	tx *op.Tx, id urn.ID, about []string, fn func(referrers []*objects.Header) []byte,
+) ([]byte, error) {
+	if found, complete := p.search(tx.View(), id, MaxListed, appliedSearch); complete {
+		return fn(found), nil
+	}
+
+	question := op.Subject{}.Question(append([]string{"referrers", string(id)}, about...)...)
+
+	return tx.Ask(question, func(*op.Rehearsal) ([]byte, error) {
+		found, _ := p.List(tx.View(), id, MaxListed)
+		return fn(found), nil
+	})
+}
+
+// MaxListed is the number of referrers that a search can find.
+const MaxListed = rehearsedSearch

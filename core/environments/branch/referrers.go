@@ -1,0 +1,175 @@
+package branch
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/objects/references"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/slicesx"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// The number of referrers that one item names, and that all results of a merge name.
+const (
+	maxNamed        = 100
+	maxNamedInMerge = 2000
+)
+
+// Referrers are the objects that a deletion deletes by cascade.
+type Referrers struct {
+	IDs         []urn.ID `json:"ids" doc:"the first 100 that you can read; the results of one merge name at most 2,000"`
+	Count       uint64   `json:"count" doc:"the number of those that you can read"`
+	MaybeHidden bool     `json:"maybe_hidden" doc:"whether the contracts allow further ones, which you cannot read"`
+}
+
+func idsOf(headers []*objects.Header) []urn.ID {
+	return slicesx.Map(headers, func(h *objects.Header) urn.ID { return h.ID })
+}
+
+// digestOfReferrers returns the part of a state that names a set of referrers; empty for none.
+func digestOfReferrers(ids []urn.ID) string {
+	if len(ids) == 0 {
+		return ""
+	}
+
+	return digestOf(slices.Sorted(slices.Values(ids)))
+}
+
+// newReferrers returns the referrers of an object for an output; nil if its type can have none.
+func newReferrers(v state.View, target *objects.Header, named []urn.ID, count int) *Referrers {
+	maybeHidden := references.MayCascade(v, target.Type, target.OrgID)
+	if count == 0 && !maybeHidden {
+		return nil
+	}
+
+	return &Referrers{IDs: append([]urn.ID{}, named...), Count: uint64(count), MaybeHidden: maybeHidden}
+}
+
+// referrerBytes is the size with which a referrer counts towards readBytes.
+const referrerBytes = 256
+
+// addReferrers adds the cascade of a deletion to its item, and returns the digest of that effect.
+func (r *review) addReferrers(item *Change, target *objects.Header) (digest string) {
+	if !feature.ReviewedMerges.Enabled(r.v.Now) {
+		item.Cascades = new(references.Preview{}.Cascades(r.v, target.ID))
+		return ""
+	}
+
+	found, _ := references.Preview{}.List(r.v, target.ID, references.MaxListed)
+	ids := idsOf(found)
+	r.read += uint64(len(ids)) * referrerBytes
+	item.Cascades = new(len(ids) > 0)
+	item.Referrers = newReferrers(r.v.Now, target, ids[:min(len(ids), maxNamed)], len(ids))
+
+	return digestOfReferrers(ids)
+}
+
+// reviewedCascade compares the referrers of a deletion with its review, before the merge writes. It is stored in log
+// entries.
+type reviewedCascade struct {
+	// Unchanged reports that the review has shown exactly these referrers.
+	Unchanged bool `cbor:"1,keyasint,omitempty"`
+	// Items are the indexes of the items of the merge that are among them.
+	Items []int `cbor:"2,keyasint,omitempty"`
+}
+
+// finalCascade has the referrers of a deletion after the earlier steps. It is stored in log entries.
+type finalCascade struct {
+	Unreviewed bool     `cbor:"1,keyasint,omitempty"`
+	Count      int      `cbor:"2,keyasint,omitempty"`
+	IDs        []urn.ID `cbor:"3,keyasint,omitempty"`
+}
+
+// summarize is references.Preview.Summarize for a typed result.
+func summarize[T any](tx *op.Tx, id urn.ID, about []string, fn func(ids []urn.ID) T) (result T, _ error) {
+	answer, err := references.Preview{}.Summarize(tx, id, about, func(found []*objects.Header) []byte {
+		return state.MustMarshal(fn(idsOf(found)))
+	})
+	if err != nil {
+		return result, err
+	}
+
+	if err := state.Unmarshal(answer, &result); err != nil {
+		return result, fmt.Errorf("branch: decode an answer: %w", err)
+	}
+
+	return result, nil
+}
+
+// planCascade sets step.cascade for a deletion whose review has shown referrers.
+func (m *merger) planCascade(s *step) (err error) {
+	_, reviewed := splitState(m.in.Items[s.index].State)
+	if s.result != Deleted || reviewed == "" {
+		return nil
+	}
+
+	about := []string{"reviewed", reviewed, m.digestOfInput()}
+	s.cascade, err = summarize(m.tx, s.original.ID, about, func(ids []urn.ID) (c reviewedCascade) {
+		c.Unchanged = digestOfReferrers(ids) == reviewed
+		for _, id := range ids {
+			if index, isItem := m.indexes[id]; isItem {
+				c.Items = append(c.Items, index)
+			}
+		}
+
+		return c
+	})
+
+	return err
+}
+
+// digestOfInput names the items and the accepted referrers in questions, since a batch can have several merges.
+func (m *merger) digestOfInput() string {
+	if m.digest == "" {
+		m.digest = digestOf(m.in.Items, m.in.referrerIDs())
+	}
+
+	return m.digest
+}
+
+var unreviewedReferrers = fault.Reason("merge-referrers-unreviewed", "the deletion would also delete objects that "+
+	"refer to this one, which the review has not shown; merge the other changes first, and review it again")
+
+// checkReferrers refuses a deletion that cascades to an object which the caller can read, and the review has not shown.
+// It returns the referrers for the result.
+func (m *merger) checkReferrers(s *step) (*Referrers, error) {
+	isUnreviewed := func(id urn.ID) bool {
+		index, isItem := m.indexes[id]
+		addedByMerge := isItem && !slices.Contains(s.cascade.Items, index)
+
+		return !m.accepted[id] && (!s.cascade.Unchanged || addedByMerge)
+	}
+
+	v := m.tx.View()
+	mayName := objects.HasReadScope(v, s.original.ID)
+	room := min(maxNamed, maxNamedInMerge-m.named)
+	about := []string{"final", m.digestOfInput(), strconv.Itoa(room), strconv.Itoa(m.applied)}
+	c, err := summarize(m.tx, s.original.ID, about, func(ids []urn.ID) finalCascade {
+		if slices.ContainsFunc(ids, isUnreviewed) {
+			return finalCascade{Unreviewed: true}
+		}
+
+		return finalCascade{Count: len(ids), IDs: ids[:min(len(ids), room)]}
+	})
+	if err != nil {
+		return nil, err
+	}
+
+	if c.Unreviewed {
+		return nil, fault.New(fault.VersionConflict, "%s", unreviewedReferrers)
+	}
+
+	if !mayName {
+		return nil, nil
+	}
+
+	m.named += len(c.IDs)
+
+	return newReferrers(m.tx, s.original, c.IDs, c.Count), nil
+}

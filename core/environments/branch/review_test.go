@@ -1,0 +1,44 @@
+package branch_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/weir-store/weir/tests/testkit"
+	"github.com/weir-store/weir/tests/testkit/story"
+)
+
+func TestRequestsAndReasons(t *testing.T) {
+	t.Parallel()
+	story.Run(t, "testdata/requests.txt", newWorld)
+}
+
+func TestScopesAndAuthorsOfNewObjects(t *testing.T) {
+	t.Parallel()
+	story.Run(t, "testdata/destinations.txt", newWorld)
+}
+
+func TestReferrersOfDeletions(t *testing.T) {
+	t.Parallel()
+	story.Run(t, "testdata/referrers.txt", newWorld)
+}
+
+// The rehearsal searches these referrers, since the log examines only the first ones.
+func TestAReferrerBehindManyHiddenOnes(t *testing.T) {
+	t.Parallel()
+	s := newWorld(t, testkit.New(t))
+	notes := strings.Repeat(`,{"type":"note","data":{"on":"$one"}}`, 150)[1:]
+	s.Play(fmt.Sprintf(`root contract.set {"type":"note","schema":{},"references":[%s]}
+pat object.create_many {"items":[%s]}
+zoe+b object.delete {"id":"$one"}
+zoe environment.diff {"id":"$b"} s=items.0.state -> items.0.cascades=false items.0.referrers.count=0
+zoe object.create_many {"items":[%[2]s]}
+zoe environment.merge {"id":"$b","items":[{"id":"$one","state":"$s"}]} -> version-conflict
+zoe environment.diff {"id":"$b"} s=items.0.state -> items.0.referrers.count=150 items.0.referrers.ids.#=100
+zoe object.create {"type":"note","data":{"on":"$one"}} late=id
+zoe environment.merge {"id":"$b","items":[{"id":"$one","state":"$s"}]} -> version-conflict
+zoe object.delete {"id":"$late"}
+zoe environment.merge {"id":"$b","items":[{"id":"$one","state":"$s"}]} -> items.0.referrers.count=150`,
+		`{"path":"data.on","type":"ticket","on_delete":"cascade"}`, notes))
+}
