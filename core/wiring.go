@@ -169,6 +169,8 @@ func objectCallbacks() objects.Wiring {
 		Inherits:        grants.Inherits,
 		ThroughWarning:  grants.ThroughWarning,
 		OrgOfKey:        connector.OrgOfKey,
+
+		CheckDestination: tenancy.CheckDestination,
 	}
 }
 

@@ -22,7 +22,7 @@ var (
 		"the branch of this call has ended, or you have no access to its objects; check the header Weir-Environment, or the environment of the agent")
 	notInBranch = fault.Reason("branch-command",
 		"a call in a branch can only create, change, delete and restore objects, and roll that back; make this call outside of the branch, "+
-			"and give new objects their scope_id with the merge")
+			"or name the scope_id of a new object when you create it")
 	partlyRead = fault.Reason("branch-redacted",
 		"a redaction rule hides fields of the object from you, and only a caller that reads all of it can write its draft; ask the author of the rule")
 	otherOrg = fault.Reason("branch-other-organization", "the object and the branch must belong to the same organization, or both to none; use another branch")

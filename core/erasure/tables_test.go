@@ -24,7 +24,7 @@ var undeclared = map[string]string{
 		retention_target retention_schedule purge_removal hold_departure file_retention secret_finding_object erasure_kept
 		stored_count stored_month stored_object stored_owner stored_owner_search stored_recount subscription subscription_period quota_notice usage_call
 		plugin_incidents plugin_changed listing_tally offer_block offer_block_count reference_usage cascade cascade_pending
-		branch_author branch_draft_count reference_build reference_renaming grant grant_build
+		branch_author branch_destination branch_draft_count reference_build reference_renaming grant grant_build
 		stored_seat stored_seat_search usage_cut`,
 	"configuration of the cluster, or definitions without data": `
 		grant_policy setting join_token member registry_custom issuer object_type limit tuple_rule role queue secret_policy audit_key audit_witness

@@ -232,7 +232,8 @@ func (m *Merge) Apply(tx *op.Tx) (h *Header, size uint64, err error) {
 			continue
 		}
 		c := changeOf(h, change.Request, effect)
-		c.reason, c.merged = op.PlainText([]byte(ReasonMerged)), from
+		c.reason = m.draft.reasonOfMerge(tx)
+		c.merged = from
 		switch effect {
 		case change.Restore:
 			c.from = current(tx, h)

@@ -159,7 +159,7 @@ func (c *Mutation) storeInBranch(tx *op.Tx) {
 	case h.IsDraft() && c.opensDraft():
 		setDrafts(tx, h.HomeID, CountDrafts(tx, h.HomeID)+1)
 	}
-	if c.Path != change.Cleanup && c.Path != change.Cascade {
+	if c.Path != change.Cleanup && c.Path != change.Cascade && !c.returnsToBranch(tx) {
 		noteAuthor(tx, c.After)
 	}
 }

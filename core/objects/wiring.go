@@ -1,6 +1,7 @@
 package objects
 
 import (
+	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rename"
 	"github.com/weir-store/weir/core/state"
@@ -29,6 +30,8 @@ type Wiring struct {
 	// scope.project, and adds the result to the reply o.
 	MayShare func(tx *op.Tx, scope urn.ID) error
 	ShareNew func(tx *op.Tx, o *Object, scope urn.ID, level string) error
+	// CheckDestination returns a fault if the merge of a new object could not share it into a scope.
+	CheckDestination func(tx *op.Tx, scope urn.ID, h *Header) *fault.Fault
 	// Propose returns an error unless the hooks of all plugins allow a share or a deployment.
 	Propose func(tx *op.Tx, p Proposal) (Verdict, error)
 	// FileFacts is called on the node that seals the data of a file.

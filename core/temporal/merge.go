@@ -136,7 +136,26 @@ func (r *rollback) mustDelete(s *step, was *op.EntityState) bool {
 		return false
 	}
 	home, _ := tenancy.Find(r.tx, was.ScopeID)
-	return home.Archived || !r.tx.Decide("rollback", op.Own, s.opTarget()).Allowed || !r.tx.Decide("rollback", op.Admin, op.Scope(home.ID)).Allowed
+	if home.Archived || (!r.tx.Decide("rollback", op.Own, s.opTarget()).Allowed && !s.isHandedOver(r.view)) {
+		return true
+	}
+
+	return !r.tx.Decide("rollback", op.Admin, op.Scope(home.ID)).Allowed
+}
+
+// isHandedOver reports whether the caller has merged a new object for its author, and can take that back: the object
+// has neither changed nor been shared further.
+func (t target) isHandedOver(v *op.View) bool {
+	if t.entity != objects.Past {
+		return false
+	}
+
+	merged := objects.ReversibleHandover(v, t.id)
+
+	return merged != nil && !state.Any(tenancy.Shares(v.Now, t.id).Each, func(p *tenancy.Projection) bool {
+		state.Charge(v.Now, state.RecordWork)
+		return p.Live() && p.ScopeID != merged.ScopeID
+	})
 }
 
 // decideInMerge decides about an entry of a merge for a caller without the usual right. The owners of an organization have it even without
@@ -145,6 +164,12 @@ func (r *rollback) decideInMerge(t target, e *chain.Entry) op.Decision {
 	if e == nil || partOf(e) == "" {
 		return op.Decision{}
 	}
+
+	if partOf(e) == mergedObject && t.isHandedOver(r.view) {
+		err := r.tx.CheckRules("rollback", t.opTarget())
+		return op.Decision{Allowed: err == nil && r.view.InOrg(t.opTarget()), Visible: true}
+	}
+
 	k, _ := t.outline(r.tx)
 	if partOf(e) != mergedObject || k.ScopeID == "" {
 		return t.asOrgOwner(r.view)

@@ -166,7 +166,7 @@ func (t target) asOrgOwner(v *op.View) op.Decision {
 
 // maySelect reports whether the changes of an entity exist for the caller of a rollback.
 func (t target) maySelect(v *op.View, contentOnly bool) bool {
-	return t.mayRead(v).Allowed || contentOnly && t.asOrgOwner(v).Visible
+	return t.mayRead(v).Allowed || (contentOnly && t.asOrgOwner(v).Visible) || t.isHandedOver(v)
 }
 
 // MayRead reports whether the caller may see the history of an entity.

@@ -43,13 +43,19 @@ func runImport(tx *op.Tx, in ImportInput) (ImportOutput, error) {
 	if in.Key != "" && tx.Caller.Confinement() != "" {
 		return ImportOutput{}, fault.Invalid("/key", "cannot be used by an agent in an environment, since unique constraints apply only from the promotion on")
 	}
+
 	m := &importer{tx: tx, in: in, results: make([]ImportResult, 0, len(in.Items)+len(in.Refused))}
-	if in.ScopeID != "" {
+	if in.ScopeID != "" && objects.ProposesShares(tx) {
+		if err := tenancy.MayShare(tx, in.ScopeID); err != nil {
+			return ImportOutput{}, err
+		}
+	} else if in.ScopeID != "" {
 		if err := op.Require(tenancy.Project.Operation, tx.View(), tenancy.ProjectInput{ID: in.ScopeID}); err != nil {
 			return ImportOutput{}, err
 		}
 		m.room = quota.RoomForObjects(tx, in.ScopeID)
 	}
+
 	if in.EnvironmentID != "" {
 		if _, err := objects.OrgOfEnvironment(tx.View(), in.EnvironmentID); err != nil {
 			return ImportOutput{}, err
@@ -181,7 +187,9 @@ func (m *importer) holder(item ImportItem) (urn.ID, error) {
 
 func (m *importer) create(item ImportItem) (ImportResult, error) {
 	o, err := m.creator.Create(m.tx, objects.CreateInput{Type: item.Type, Data: item.Data, Reason: item.Reason, EnvironmentID: m.in.EnvironmentID})
-	if err == nil && m.in.ScopeID != "" {
+	if err == nil && m.in.ScopeID != "" && objects.ProposesShares(m.tx) {
+		err = objects.ProposeShare(m.tx, o.ID, m.in.ScopeID, m.in.Level)
+	} else if err == nil && m.in.ScopeID != "" {
 		if f := m.room.Check(item.Type); f != nil {
 			return ImportResult{}, f
 		}
