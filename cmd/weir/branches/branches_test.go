@@ -174,7 +174,8 @@ created ticket %s
   + empty: {}
 
 3 changes: 1 changed, 1 created, 1 deleted; 1 with conflicts`, one, long, two, three)
-	testkit.EqualText(t, r.expect(0, "environment diff cleanup --limit 1"), want)
+	got, _, _ := strings.Cut(r.expect(0, "environment diff cleanup --limit 1"), "\nto merge exactly this diff")
+	testkit.EqualText(t, got, want)
 	r.expect(0, "environment diff cleanup -o jsonpath=.items[1].change", "deleted")
 }
 

@@ -2,9 +2,11 @@
 package branches
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -23,7 +25,21 @@ import (
 // Commands returns diff and merge.
 func Commands(target *remote.Target) []*cobra.Command {
 	diff := verbs.Form{Example: "weir environment diff cleanup\n  weir environment diff cleanup --all -o json", Text: printDiff}
-	return []*cobra.Command{diff.Command(branch.Diff.Operation, target), newMerge(target)}
+	c := diff.Command(branch.Diff.Operation, target)
+	addExpand(c)
+
+	return []*cobra.Command{c, newMerge(target)}
+}
+
+func addExpand(c *cobra.Command) {
+	c.Flags().Bool("expand", false, "list all objects of equal changes, and not only the first 10")
+}
+
+// describeFor is describe with the names that the caller can read, and with the flags of a command.
+func describeFor(c *cobra.Command, runner op.Runner, changes []*branch.Change) string {
+	expand, _ := c.Flags().GetBool("expand") // both commands have it
+
+	return describe(changes, namesIn(c.Context(), runner, changes), expand)
 }
 
 // printDiff prints all pages of a diff.
@@ -37,7 +53,13 @@ func printDiff(c *cobra.Command, runner op.Runner, call *op.Call) error {
 	if err != nil {
 		return err
 	}
-	_, err = fmt.Fprint(c.OutOrStdout(), describe(changes, namesIn(c.Context(), runner, changes)))
+
+	shown := describeFor(c, runner, changes)
+	if len(changes) > 0 && in.Cursor == "" {
+		shown += fmt.Sprintf("to merge exactly this diff: weir environment merge %s --state %s\n", in.ID, digestOf(changes))
+	}
+
+	_, err = fmt.Fprint(c.OutOrStdout(), shown)
 	return err
 }
 
@@ -63,6 +85,22 @@ func namesIn(ctx context.Context, runner op.Runner, changes []*branch.Change) ma
 
 	all := namesOfAuthors(ctx, runner, changes)
 	maps.Copy(all, verbs.LabelsOf(ctx, runner, subjects))
+
+	var mentioned []urn.ID
+	for _, c := range changes {
+		if c.ScopeID != "" {
+			mentioned = append(mentioned, c.ScopeID)
+		}
+
+		if c.Referrers != nil {
+			mentioned = append(mentioned, c.Referrers.IDs...)
+		}
+	}
+
+	slices.Sort(mentioned)
+	for id, name := range (&names.Labeler{Runner: runner}).Names(ctx, slices.Compact(mentioned)) {
+		all[id] = cmp.Or(all[id], name)
+	}
 
 	return all
 }

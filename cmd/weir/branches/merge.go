@@ -21,22 +21,26 @@ import (
 type merge struct {
 	command *cobra.Command
 	target  *remote.Target
-	// only, except, resolve and yes are the flags that the operation lacks.
+	// only, except, resolve, state and yes are the flags that the operation lacks.
 	only, except []string
 	resolve      string
+	state        string
 	yes          bool
 }
 
 var resolutions = []string{branch.ResolveDraft, branch.ResolveOriginal, branch.ResolveBoth, branch.ResolveReject}
 
 const mergeHelp = "\n\nThe command shows the diff and asks. It merges exactly the states that it has shown, and fails if one of them has changed. " +
-	"Without a terminal it needs --yes, --dry-run or --items. More than 500 changes or 2 MiB are merged in steps, each of them all or none, " +
+	"With --state, it merges the diff that has printed this digest, and does not ask. " +
+	"Without a terminal it needs --state, --yes, --dry-run or --items. " +
+	"More than 500 changes or 2 MiB are merged in steps, each of them all or none, " +
 	"and one command undoes all steps. With --items, it makes one call and does not ask."
 
 func newMerge(target *remote.Target) *cobra.Command {
 	m := &merge{target: target}
 	c := verbs.Form{
 		Example: "weir environment merge cleanup --scope-id Team\n  weir environment merge cleanup --resolve original --yes\n" +
+			"  weir environment merge cleanup --keep-authors --state 3f2a9c0d5e7b41688a1c2d3e4f506172\n" +
 			"  weir environment merge cleanup --object-ids obj_... --resolve reject",
 		Optional: []string{"items"}, Perform: m.perform,
 	}.Command(branch.Merge.Operation, target)
@@ -47,6 +51,8 @@ func newMerge(target *remote.Target) *cobra.Command {
 	f.StringSliceVar(&m.except, "except", nil, "leave the changes of these objects in the branch")
 	f.StringVar(&m.resolve, "resolve", "", "draft or original: the side that wins the conflicts; "+
 		"both: apply the draft's add, insert and remove to the original; reject: end the changes without merging them")
+	f.StringVar(&m.state, "state", "", "the digest that weir environment diff has printed; fail if the diff has changed")
+	addExpand(c)
 	f.BoolVarP(&m.yes, "yes", "y", false, "do not ask for confirmation")
 	_ = c.RegisterFlagCompletionFunc("resolve", cobra.FixedCompletions(resolutions, cobra.ShellCompDirectiveNoFileComp)) // the flag exists
 	m.command = c
@@ -64,18 +70,50 @@ func (m *merge) perform(_ *cobra.Command, runner op.Runner, call *op.Call) error
 	if r.input.Items != nil {
 		return r.mergeItems()
 	}
-	changes, err := readDiff(m.command.Context(), runner, branch.DiffInput{Input: r.input.Input})
+	all, err := readDiff(m.command.Context(), runner, branch.DiffInput{Input: r.input.Input})
 	if err != nil {
 		return err
 	}
-	if changes, err = m.selected(changes); err != nil {
+
+	if r.input.DryRun {
+		r.done.State = digestOf(all)
+	}
+
+	if err := m.pin(all); err != nil {
 		return err
 	}
+
+	changes, err := m.selected(slices.Clone(all))
+	if err != nil {
+		return err
+	}
+
+	r.expect(changes, m.resolve)
 	steps := plan(changes, m.resolve)
-	if err := m.review(r, changes, len(steps)); err != nil {
+	splits := splitCommands(all, func(c *branch.Change) bool { return r.merged[c.ID] })
+	if err := m.review(r, changes, len(steps), splits); err != nil {
 		return err
 	}
+
 	return r.mergeSteps(changes, steps)
+}
+
+// pin returns an error unless the changes have the digest of --state, and gives them the states that it covers.
+func (m *merge) pin(changes []*branch.Change) error {
+	if m.state == "" {
+		return nil
+	}
+
+	if digestOf(changes) != m.state {
+		return fault.New(fault.VersionConflict,
+			"nothing was merged, since the diff has changed; review it again with weir environment diff, and pass its digest")
+	}
+
+	for _, c := range changes {
+		c.State = pinnedState(c)
+	}
+
+	return nil
 }
 
 func (m *merge) checkFlags(in *branch.MergeInput) error {
@@ -83,6 +121,10 @@ func (m *merge) checkFlags(in *branch.MergeInput) error {
 	switch {
 	case in.Items != nil && slices.ContainsFunc([]string{"object-ids", "except", "resolve"}, flags.Changed):
 		return &failure.UsageError{Key: "--items", Problem: "cannot be combined with --object-ids, --except or --resolve", Fix: "write resolve into the items"}
+	case in.Items != nil && flags.Changed("state"):
+		return &failure.UsageError{Key: "--items", Problem: "cannot be combined with --state", Fix: "omit one of them"}
+	case flags.Changed("state") && !digestPattern.MatchString(m.state):
+		return &failure.UsageError{Key: "--state", Problem: "is not a digest", Fix: "copy it from weir environment diff"}
 	case flags.Changed("object-ids") && len(m.only) == 0: // an empty variable must not select all changes
 		return &failure.UsageError{Key: "--object-ids", Problem: "is empty", Fix: "omit it to merge all changes"}
 	case flags.Changed("resolve") && !slices.Contains(resolutions, m.resolve):
@@ -125,9 +167,9 @@ func idsIn(changes []*branch.Change, flag string, texts []string) (map[urn.ID]bo
 }
 
 // review shows the changes, and returns an error unless they are to be merged.
-func (m *merge) review(r *run, changes []*branch.Change, steps int) error {
+func (m *merge) review(r *run, changes []*branch.Change, steps int, splits []string) error {
 	c := m.command
-	confirmed := m.yes || r.input.DryRun || len(changes) == 0
+	confirmed := m.yes || m.state != "" || r.input.DryRun || len(changes) == 0
 	asks := !confirmed && terminal.Is(c.InOrStdin()) && terminal.Is(c.ErrOrStderr())
 
 	if asks || m.target.Output.ForPeople() {
@@ -135,7 +177,7 @@ func (m *merge) review(r *run, changes []*branch.Change, steps int) error {
 		if asks { // the standard output may be redirected
 			w = c.ErrOrStderr()
 		}
-		if _, err := fmt.Fprint(w, describe(changes, namesIn(c.Context(), r.runner, changes))); err != nil {
+		if _, err := fmt.Fprint(w, describeFor(c, r.runner, changes)); err != nil {
 			return err
 		}
 	}
@@ -143,19 +185,53 @@ func (m *merge) review(r *run, changes []*branch.Change, steps int) error {
 	if err := m.checkMergeable(changes); err != nil && !r.input.DryRun {
 		return err
 	}
-	created := idsWhere(changes, func(c *branch.Change) bool { return c.Change == branch.Created })
-	if len(created) > 0 && r.input.ScopeID == "" && m.resolve != branch.ResolveReject {
-		c.PrintErrf("warning: %s will be private to you, unless a contract's grants or inherit share or publish the data; "+
-			"add --scope-id to share new objects\n", count(len(created), "new object"))
+
+	if m.resolve != branch.ResolveReject {
+		m.warnOfNewObjects(&r.input, changes)
 	}
+
+	for _, warning := range splits {
+		c.PrintErrf("warning: %s (%s)\n", warning, branch.CodeSplit)
+	}
+	r.warnedOfSplits = len(splits) > 0
 
 	switch {
 	case confirmed:
 		return nil
 	case !asks:
-		return &failure.UsageError{Problem: "confirming the merge requires a terminal", Fix: "review the diff, then add --yes, or pass its states with --items"}
+		const fix = "review the diff, then add --state with its digest, or --yes"
+		return &failure.UsageError{Problem: "confirming the merge requires a terminal", Fix: fix}
 	}
 	return terminal.Confirm(c, m.question(len(changes), steps))
+}
+
+// warnOfNewObjects reports the new objects that get another scope or owner than the flags suggest.
+func (m *merge) warnOfNewObjects(in *branch.MergeInput, changes []*branch.Change) {
+	warn := func(format string, applies func(*branch.Change) bool) {
+		ids := idsWhere(changes, func(c *branch.Change) bool { return c.Change == branch.Created && applies(c) })
+		if len(ids) > 0 {
+			m.command.PrintErrf("warning: "+format+"\n", count(len(ids), "new object"))
+		}
+	}
+
+	owner := "you"
+	if in.KeepAuthors {
+		owner = "the owner"
+		warn("%s will belong to you, since there is no single author", func(c *branch.Change) bool {
+			return c.ProposedBy == ""
+		})
+	}
+
+	if in.ScopeID != "" {
+		warn("--scope-id does not apply to %s with a proposed scope", func(c *branch.Change) bool {
+			return c.ScopeID != "" && c.ScopeID != in.ScopeID
+		})
+
+		return
+	}
+
+	warn("%s will be private to "+owner+", unless a contract's grants or inherit share or publish the data; "+
+		"add --scope-id to share new objects", func(c *branch.Change) bool { return c.ScopeID == "" })
 }
 
 // checkMergeable returns the error that the store would return for a change, before any step is merged.

@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects/unique"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -57,6 +58,7 @@ func (r *rehearsal) rehearse(earlier []branch.Item, steps [][]branch.Item) (all 
 		if err != nil {
 			return all, 0, nameObject(err)
 		}
+
 		lacked := slices.Clone(missing)
 		for _, result := range merged.Items {
 			change := r.changes[result.ID]
@@ -67,6 +69,8 @@ func (r *rehearsal) rehearse(earlier []branch.Item, steps [][]branch.Item) (all 
 			}
 			all.Items = append(all.Items, result)
 		}
+
+		all.SetFindings(slices.Concat(optional.Or(all.Findings, nil), optional.Or(merged.Findings, nil)))
 		all.Public = cmp.Or(merged.Public, all.Public)
 		missing, steps = append(missing, r.changesOf(step)...), steps[1:]
 	}

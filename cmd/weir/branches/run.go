@@ -17,7 +17,9 @@ import (
 	"github.com/weir-store/weir/core/environments/branch"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/slicesx"
+	"github.com/weir-store/weir/core/urn"
 )
 
 // run makes the calls of one merge. They share a request ID, so that one rollback undoes all of them.
@@ -30,6 +32,61 @@ type run struct {
 	input branch.MergeInput
 	// done has the results of the successful calls.
 	done outcome
+	// merged has the objects whose whole change the steps take, and referrers the reviewed referrers of each deletion.
+	merged    map[urn.ID]bool
+	referrers map[urn.ID][]urn.ID
+	// warnedOfSplits is set if the review has reported the commands that the merge splits.
+	warnedOfSplits bool
+}
+
+// expect notes the changes that the steps will have. resolve is the value of the flag.
+func (r *run) expect(changes []*branch.Change, resolve string) {
+	r.merged = map[urn.ID]bool{}
+	r.referrers = map[urn.ID][]urn.ID{}
+	for _, c := range changes {
+		loses := resolve == branch.ResolveOriginal && len(c.Conflicts) > 0
+		r.merged[c.ID] = resolve != branch.ResolveReject && !loses
+		if c.Referrers != nil {
+			r.referrers[c.ID] = c.Referrers.IDs
+		}
+	}
+}
+
+// maxReferrers is the length of referrer_ids. A deletion whose referrers do not fit needs all of them unchanged.
+const maxReferrers = 5000
+
+// referrersOf returns the member referrer_ids for some items; nil if they have no referrers.
+func (r *run) referrersOf(items []branch.Item) *[]urn.ID {
+	var ids []urn.ID
+	for _, item := range items {
+		ids = append(ids, r.referrers[item.ID]...)
+	}
+
+	if len(ids) == 0 {
+		return nil
+	}
+
+	return new(ids[:min(len(ids), maxReferrers)])
+}
+
+// isBetweenSteps reports whether a finding is about a command whose other part is in another step.
+func (r *run) isBetweenSteps(f op.GuardFinding) bool {
+	ids := objectID.FindAllString(f.Detail, -1)
+
+	return f.Code == branch.CodeSplit && len(ids) > 0 && r.merged[urn.ID(ids[len(ids)-1])]
+}
+
+// warn prints the warnings of a call, and removes the findings that hold only for its step.
+func (r *run) warn(reply op.Reply, merged *branch.Merged) {
+	found := slices.DeleteFunc(optional.Or(merged.Findings, nil), r.isBetweenSteps)
+	merged.SetFindings(found)
+
+	var printed op.Examined
+	printed.SetFindings(slices.DeleteFunc(slices.Clone(found), func(f op.GuardFinding) bool {
+		return r.warnedOfSplits && f.Code == branch.CodeSplit
+	}))
+	reply.Output, _ = op.Marshal(printed) // it has only texts
+	verbs.Warn(r.command, &reply)
 }
 
 // outcome is the output for programs.
@@ -37,6 +94,8 @@ type outcome struct {
 	branch.Merged
 	// RequestID is the argument of weir undo; empty if nothing was changed, or if an earlier request has changed it.
 	RequestID string `json:"request_id,omitempty"`
+	// State is the value of --state for the diff of a dry run.
+	State string `json:"state,omitempty"`
 }
 
 // mergeItems merges the items of the input in one call.
@@ -80,6 +139,7 @@ func (r *run) mergeSteps(changes []*branch.Change, steps [][]branch.Item) error 
 func (r *run) sendStep(items []branch.Item, dryRun bool) (_ branch.Merged, replayed bool, err error) {
 	call, input := *r.call, r.input
 	input.Items, input.DryRun = items, dryRun
+	input.ReferrerIDs = cmp.Or(input.ReferrerIDs, r.referrersOf(items))
 	if call.Input, err = op.Marshal(input); err != nil {
 		return branch.Merged{}, false, err
 	}
@@ -106,16 +166,19 @@ func (r *run) send(call op.Call) (merged branch.Merged, replayed bool, _ error) 
 	if err != nil {
 		return merged, false, err
 	}
-	verbs.Warn(r.command, reply)
 	if err := op.Unmarshal(reply.Output, &merged); err != nil {
 		return merged, false, fmt.Errorf("read the response: %w", err)
 	}
+
+	r.warn(*reply, &merged)
+
 	return merged, reply.Replayed, nil
 }
 
 func (r *run) add(merged branch.Merged, replayed bool) {
 	r.done.Items = append(r.done.Items, merged.Items...)
 	r.done.DryRun, r.done.Public = merged.DryRun, cmp.Or(merged.Public, r.done.Public)
+	r.done.SetFindings(slices.Concat(optional.Or(r.done.Findings, nil), optional.Or(merged.Findings, nil)))
 	if !merged.DryRun && !replayed {
 		r.done.RequestID = r.call.RequestID
 	}

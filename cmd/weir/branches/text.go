@@ -1,6 +1,7 @@
 package branches
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -19,16 +20,29 @@ import (
 )
 
 // describe returns a diff for people. It never shortens a value, since a reviewer must miss nothing.
-func describe(changes []*branch.Change, names map[urn.ID]string) string {
+// With expand, it lists all objects of equal changes.
+func describe(changes []*branch.Change, names map[urn.ID]string, expand bool) string {
 	if len(changes) == 0 {
 		return "no changes\n"
 	}
-	t := &text{names: names}
+
+	t := &text{names: names, expand: expand}
+	groups := byRequest(changes)
+	for _, g := range groups {
+		if g.request != "" {
+			t.line("== request %s: %s", word(g.request), count(len(g.changes), "change"))
+		} else if len(groups) > 1 {
+			t.line("== other requests: %s", count(len(g.changes), "change"))
+		}
+
+		for _, e := range fold(g.changes, t.bodyOf) {
+			t.entry(e)
+		}
+	}
+
 	kinds := make([]string, len(changes))
 	conflicts := 0
 	for i, change := range changes {
-		t.change(change)
-		t.line("")
 		kinds[i] = change.Change
 		if len(change.Conflicts) > 0 {
 			conflicts++
@@ -45,20 +59,58 @@ func describe(changes []*branch.Change, names map[urn.ID]string) string {
 // text is a diff that is being written.
 type text struct {
 	strings.Builder
-	names map[urn.ID]string
+	names  map[urn.ID]string
+	expand bool
 }
 
 func (t *text) line(format string, args ...any) {
 	t.WriteString(escape(fmt.Sprintf(format, args...)) + "\n")
 }
 
-func (t *text) change(c *branch.Change) {
-	heading := fmt.Sprintf("%s %s %s", c.Change, word(c.Type), c.ID)
-	if label := t.names[c.ID]; label != "" {
-		heading += " " + string(canon.AppendString(nil, label))
+// listedObjects is the number of objects that an entry lists without --expand.
+const listedObjects = 10
+
+func (t *text) entry(e *entry) {
+	first := e.changes[0]
+	if len(e.changes) == 1 {
+		t.line("%s %s %s", first.Change, word(first.Type), t.labeled(first.ID))
+		t.WriteString(e.body + "\n")
+
+		return
 	}
 
-	t.line("%s", heading)
+	t.line("%s %s: %d objects", first.Change, word(first.Type), len(e.changes))
+	t.WriteString(e.body)
+	for i, c := range e.changes {
+		if i == listedObjects && !t.expand {
+			t.line("  * and %d more; --expand lists all", len(e.changes)-i)
+			break
+		}
+
+		t.line("  * %s", t.labeled(c.ID))
+	}
+
+	t.line("")
+}
+
+// labeled returns an ID with its label, if it has one.
+func (t *text) labeled(id urn.ID) string {
+	if label := t.names[id]; label != "" {
+		return string(id) + " " + string(canon.AppendString(nil, label))
+	}
+
+	return string(id)
+}
+
+// bodyOf returns the lines of a change below its heading.
+func (t *text) bodyOf(c *branch.Change) string {
+	body := &text{names: t.names}
+	body.change(c)
+
+	return body.String()
+}
+
+func (t *text) change(c *branch.Change) {
 	for _, author := range c.Authors {
 		if author.ActorID == "" {
 			t.line("  by %s", t.principal(author.PrincipalID))
@@ -66,6 +118,9 @@ func (t *text) change(c *branch.Change) {
 			t.line("  by %s for %s", t.principal(author.ActorID), t.principal(author.PrincipalID))
 		}
 	}
+
+	t.reasons(c)
+	t.destination(c)
 
 	before, after := sides(c)
 	t.members("", before, after)
@@ -79,14 +134,55 @@ func (t *text) change(c *branch.Change) {
 		t.conflict(c, conflict)
 	}
 	t.conditions(c)
-	if cascades(c) {
-		t.line("  ! cascades: objects that refer to it are deleted too")
-	}
+	t.referrers(c)
 	if len(c.Redacted) > 0 {
 		t.line("  ! hidden from you: %s", strings.Join(c.Redacted, ", "))
 	}
 	if c.Hidden {
 		t.line("  ! a part of the changes is hidden from you, so you can only reject them")
+	}
+}
+
+func (t *text) reasons(c *branch.Change) {
+	shown := map[string]bool{"": true}
+	for _, r := range c.Requests {
+		if !shown[r.Reason] {
+			t.line("  reason: %s", canon.AppendString(nil, r.Reason))
+		}
+		shown[r.Reason] = true
+	}
+}
+
+func (t *text) destination(c *branch.Change) {
+	if c.ScopeID == "" {
+		return
+	}
+
+	t.line("  shared into %s at the level %s", t.labeled(c.ScopeID), cmp.Or(c.Level, "read"))
+	if c.Public != nil {
+		t.line("  ! that scope is public: %s can read it", c.Public.Read)
+	}
+}
+
+func (t *text) referrers(c *branch.Change) {
+	if cascades(c) {
+		t.line("  ! cascades: objects that refer to it are deleted too")
+	}
+
+	if c.Referrers == nil {
+		return
+	}
+
+	for _, id := range c.Referrers.IDs {
+		t.line("      %s", t.labeled(id))
+	}
+
+	if more := int(c.Referrers.Count) - len(c.Referrers.IDs); more > 0 {
+		t.line("      and %d more", more)
+	}
+
+	if c.Referrers.MaybeHidden {
+		t.line("  ! if objects that you cannot read refer to it, they are deleted too")
 	}
 }
 

@@ -1,0 +1,110 @@
+package branches_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/weir-store/weir/cmd/weir/remote"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/tests/size"
+	"github.com/weir-store/weir/tests/testkit"
+)
+
+// digest returns the value of --state that the diff prints.
+func (r *reviewer) digest() string {
+	r.t.Helper()
+	words := strings.Fields(r.expect(0, "environment diff cleanup", "--state"))
+
+	return words[len(words)-1]
+}
+
+// createMany creates equal objects in the branch with one command.
+func (r *reviewer) createMany(n int) (first string) {
+	items := strings.Repeat(`,{"type":"note","data":{"n":1}}`, n)[1:]
+	named := remote.Adjusting(r.in(r.branch), func(call *op.Call) { call.RequestID = "many" })
+	created := r.store.Call(named, "object.create_many", `{"items":[%s]}`, items)
+
+	return created["items"].([]any)[0].(map[string]any)["id"].(string)
+}
+
+func TestDiffGroupsAndFoldsChanges(t *testing.T) {
+	r := newReviewer(t)
+	var ids []string
+	for i, reason := range []string{"stale", "stale", "spam"} {
+		ids = append(ids, r.create("", fmt.Sprintf(`{"title":"T%d","open":true}`, i)))
+		r.store.Call(r.in(r.branch), "object.patch", `{"id":%q,"patch":{"open":false},"reason":%q}`, ids[i], reason)
+	}
+	r.createMany(12)
+
+	out := r.expect(0, "environment diff cleanup",
+		"== request many: 12 changes\ncreated note: 12 objects\n  by alice\n  + n: 1\n  * obj_", "* and 2 more",
+		fmt.Sprintf(`== other requests: 3 changes
+changed ticket: 2 objects
+  by alice
+  reason: "stale"
+  - open: true
+  + open: false
+  * %s`, ids[0]), "changed ticket "+ids[2], `reason: "spam"`)
+	testkit.EqualText(t, strings.Count(out, "obj_"), 13)
+	testkit.EqualText(t, strings.Count(r.expect(0, "environment diff cleanup --expand"), "obj_"), 15)
+}
+
+func TestMergeWithTheDigestOfADiff(t *testing.T) {
+	r := newReviewer(t)
+	id := r.create("", `{"n":1}`)
+	r.patch(r.branch, id, `{"n":2}`)
+	merge := "environment merge cleanup --state "
+	r.expect(2, "environment merge cleanup --yes --state=", "is not a digest")
+
+	first := r.digest()
+	testkit.EqualText(t, r.expect(0, "environment merge cleanup --dry-run -o jsonpath=.state"), first)
+	r.patch(r.branch, id, `{"n":3}`)
+	r.expect(5, merge+first, "the diff has changed")
+
+	second := r.digest()
+	added := r.create(r.branch, `{"n":3}`)
+	r.expect(5, merge+second, "the diff has changed")
+	testkit.EqualText(t, r.live("data.n = 3"), 0)
+
+	third := r.digest()
+	r.expect(0, merge+third+" --except "+added, "done: 1 changed")
+	r.expect(5, merge+third, "the diff has changed")
+	testkit.EqualText(t, r.live("data.n = 3"), 1)
+}
+
+func TestDiffShowsScopesAndReferrers(t *testing.T) {
+	r := newReviewer(t)
+	r.store.Call(r.store.Admin(), "contract.set",
+		`{"type":"ticket","schema":{},"references":[{"path":"data.on","type":"ticket","on_delete":"cascade"}]}`)
+	parent := r.create("", `{}`)
+	child := r.create("", fmt.Sprintf(`{"title":"Child","on":%q}`, parent))
+	scope := r.expect(0, "scope create --name Team -o name")
+	r.expect(0, "object delete "+parent+" --branch cleanup")
+	r.expect(0, `object create --type note --data {} --branch cleanup --scope-id Team`)
+
+	r.expect(0, "environment diff cleanup", child+` "Child"`, "shared into "+scope+` "Team" at the level read`)
+	out := r.expect(0, "environment merge cleanup --keep-authors --state "+r.digest(), "done: 1 created, 1 deleted")
+	if strings.Contains(out, "private") {
+		t.Errorf("merge: got a warning of a private object, want none:\n%s", out)
+	}
+	r.undo(out)
+}
+
+func TestMergeWarnsOnceOfASplitCommand(t *testing.T) {
+	r := newReviewer(t)
+	first := r.createMany(3)
+
+	out := r.expect(0, "environment merge cleanup --yes --except "+first, "together with "+first)
+	testkit.EqualText(t, strings.Count(out, "command-split"), 1)
+}
+
+func TestStepsDoNotCountAsASplitCommand(t *testing.T) {
+	size.Long(t)
+	r := newReviewer(t)
+	r.createMany(300)
+	r.createMany(300)
+
+	out := r.expect(0, "environment merge cleanup --yes -o json")
+	testkit.EqualText(t, strings.Count(out, "command-split"), 0)
+}
