@@ -53,6 +53,7 @@ func TestBranches(t *testing.T) {
 	for name, run := range map[string]func(*testing.T, *store, user, proposer){
 		"merge and rollback": testMergeAndRollback, "outdated review": testOutdatedReview, "values": testBranchValues,
 		"hidden changes": testHiddenChanges, "many drafts": testManyDrafts, "large drafts": testLargeDrafts, "cascade": testProposedCascade, "forms": testBranchForms,
+		"requests": testRequestsInAReview,
 	} {
 		t.Run(name, func(t *testing.T) {
 			ann := s.newUser(t, "Ann "+strings.ToUpper(name[:1])+name[1:])
@@ -281,6 +282,39 @@ func testProposedCascade(t *testing.T, s *store, ann user, tidy proposer) {
 	p.click("Select Article")
 	p.click("Merge selected")
 	p.waitText("dialog", "also deletes")
+}
+
+func testRequestsInAReview(t *testing.T, s *store, ann user, tidy proposer) {
+	t.Helper()
+	scope := ann.create(t, "/v1/scopes", object{"name": "Desk"})
+	tidy.ticket(t, object{"title": "Alone"})
+	items := []object{
+		{"type": "ticket", "data": object{"title": "Debit"}, "reason": "Refund"},
+		{"type": "ticket", "data": object{"title": "Credit"}, "reason": "Refund"},
+	}
+	tidy.must(t, "POST", "/v1/objects/bulk", object{"items": items, "scope_id": scope})
+
+	p := newPage(t, s)
+	p.signInWithKey(ann, "/environments/"+tidy.branch)
+	p.waitText(".proposals", "Reason: Refund")
+	p.waitText(".proposals", "shares it into Desk at the level read")
+	p.inspect("branch-requests")
+	p.resize(1300)
+
+	p.click("Select Debit")
+	p.click("Merge selected")
+	p.waitText("dialog", "leaves out a part of 1 command")
+	p.press(kb.Escape)
+
+	p.clickOn(".request button", "Select these")
+	p.waitText(".selection", "2 selected of 3 changes")
+	p.click("Merge selected")
+	p.waitText("dialog", "belong to the users who proposed them")
+	p.click("Merge 2 changes")
+	p.waitText(".bands", "2 changes merged")
+	if shared := ann.items(t, "/v1/objects?scope_id="+scope); len(shared) != 2 {
+		t.Errorf("the scope has %v, want 2 objects", shared)
+	}
 }
 
 func testBranchForms(t *testing.T, s *store, ann user, tidy proposer) {

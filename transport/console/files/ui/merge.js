@@ -5,13 +5,14 @@ import { fill, h, note } from "./dom.js";
 import { field, form, messageOf, select } from "./form.js";
 import { idWidget } from "./inputs.js";
 import { readersOf } from "./reasons.js";
+import { splitCommands } from "./proposal-groups.js";
 import { count, number } from "./text.js";
 
 /** @typedef {import("./proposal.js").Proposal} Proposal */
 /** @typedef {(reason: string, refusals: Map<string, string>, ended: Proposal[]) => unknown} Stopped is called if only a part was merged, or none */
 
 /** The limits of one call of environment.merge. */
-const [maxItems, maxBytes] = [500, 2 << 20];
+const [maxItems, maxBytes, maxReferrers] = [500, 2 << 20, 5000];
 
 const kinds = ["created", "changed", "deleted"];
 
@@ -85,6 +86,8 @@ class Merge {
   ended = [];
   /** The audience of the scope of the new objects, if it is public. */
   audience = "";
+  /** Whether a step has left out a part of a command, and no other step has that part. */
+  splits = false;
   /** The idempotency key of the next step. It stays until the step has an answer. */
   #key = randomID();
 
@@ -97,12 +100,14 @@ class Merge {
     this.branch = branch;
     this.rejects = rejects;
     this.steps = stepsOf(proposals, rejects);
+    this.merged = new Set(proposals.filter((p) => p.resolve !== "original").map((p) => p.change.id));
   }
 
-  /** @param {Input} sharing scope_id and level */
+  /** @param {Input} sharing scope_id, level and keep_authors */
   #input(sharing) {
     const items = this.steps[0].map(({ change: { id, state }, resolve }) => ({ id, state, resolve: this.rejects ? "reject" : resolve || undefined }));
-    return { id: this.branch, items, ...sharing };
+    const referrers = this.steps[0].flatMap((p) => p.change.referrers?.ids ?? []).slice(0, maxReferrers);
+    return { id: this.branch, items, referrer_ids: referrers.length > 0 ? referrers : undefined, ...sharing };
   }
 
   /**
@@ -114,6 +119,8 @@ class Merge {
     try {
       const result = await call("environment.merge", this.#input(sharing), { idempotencyKey: this.#key, headers: { "X-Request-Id": this.request } });
       if (result.public?.read) this.audience = readersOf(result.public);
+      this.splits ||= (result.findings ?? []).some((/** @type {Row} */ f) =>
+        f.code === "command-split" && !this.merged.has(f.detail.match(/obj_[0-9a-f]{32}/g).at(-1)));
       this.ended.push(...step);
       this.steps.shift();
     } catch (error) {
@@ -154,6 +161,27 @@ function sharingFields(signal) {
 }
 
 /**
+ * Returns the fields for the scope and the owners of new objects, and a function that reads them.
+ * @param {Proposal[]} created
+ * @param {AbortSignal} signal
+ */
+function newObjectFields(created, signal) {
+  const named = created.filter((p) => p.change.scope_id).length;
+  const sharing = named < created.length ? sharingFields(signal) : undefined;
+  const keeps = h("input", { type: "checkbox", checked: true });
+  const proposed = created.filter((p) => p.change.proposed_by).length;
+  return {
+    read: () => ({ ...sharing?.read(), keep_authors: (proposed > 0 && keeps.checked) || undefined }),
+    element: [
+      named > 0 && note(`${count(named, "new object keeps its", "new objects keep their")} proposed scope.`),
+      sharing?.element,
+      proposed > 0 && h("label", { class: "check" }, keeps, "New objects belong to the users who proposed them"),
+      proposed > 0 && proposed < created.length && note("Those that several users have changed belong to you."),
+    ],
+  };
+}
+
+/**
  * Returns the warnings about the selected changes that a merge leaves in the branch.
  * @param {Proposal[]} left
  */
@@ -172,21 +200,36 @@ function leftOut(left) {
 /**
  * Asks for a confirmation, and merges or rejects changes with the states in which they are shown.
  * @param {string} branch
+ * @param {Proposal[]} shown
  * @param {Proposal[]} selected
  * @param {boolean} rejects
  * @param {Stopped} stopped
  */
-export const openMerge = (branch, selected, rejects, stopped) => openTask(rejects ? "Reject changes" : "Merge changes", async (dialog, signal) => {
+export function openMerge(branch, shown, selected, rejects, stopped) {
+  return openTask(rejects ? "Reject changes" : "Merge changes", (dialog, signal) =>
+    confirmation({ branch, shown, selected, rejects, stopped }, dialog, signal));
+}
+
+/**
+ * Returns the content of the dialog.
+ * @param {{branch: string, shown: Proposal[], selected: Proposal[], rejects: boolean, stopped: Stopped}} review
+ * @param {{close: () => void}} dialog
+ * @param {AbortSignal} signal
+ */
+async function confirmation({ branch, shown, selected, rejects, stopped }, dialog, signal) {
   const [verb, done] = rejects ? ["Reject", "rejected"] : ["Merge", "merged"];
   const included = selected.filter((p) => rejects || p.mergeable);
   const warnings = rejects ? [] : leftOut(selected.filter((p) => !p.mergeable));
   if (included.length === 0) return selected.length > 0 ? warnings : h("p", {}, "Select at least one change first.");
   const merge = new Merge(branch, included, rejects);
   const numberOf = (/** @type {string} */ kind) => included.filter((p) => p.change.change === kind).length;
-  const sharing = !rejects && numberOf("created") > 0 ? sharingFields(signal) : undefined;
+  const created = included.filter((p) => p.change.change === "created");
+  const sharing = !rejects && created.length > 0 ? newObjectFields(created, signal) : undefined;
+  const splits = rejects ? 0 : splitCommands(shown, included);
   const [progress, page] = [h("p", { class: "note", role: "status" }), location.href];
 
   const summary = () => [h("strong", {}, count(merge.ended.length, "change")), ` ${done}. `,
+    merge.splits && "A command was merged only in part. ",
     merge.audience && `The scope is public: ${merge.audience} can read its objects.`];
   /**
    * @param {string} reason
@@ -219,8 +262,10 @@ export const openMerge = (branch, selected, rejects, stopped) => openTask(reject
     h("p", {}, kinds.filter(numberOf).map((kind) => `${number(numberOf(kind))} ${kind}`).join(", "), ". ",
       rejects ? "The drafts end and the new objects are deleted. Live data stays as it is." : "They become live as your own writes."),
     !rejects && included.some((p) => p.change.cascades) && h("p", { class: "band warning" }, "A deletion also deletes the objects that refer to its object."),
+    splits > 0 && h("p", { class: "band warning" },
+      `This leaves out a part of ${count(splits, "command")} that changed several objects together.`),
     warnings,
     merge.steps.length > 1 && note(`This takes ${merge.steps.length} steps. If one is refused, the earlier ones stay ${done}; one Undo reverts all.`),
     form([sharing?.element, progress], `${verb} ${count(included.length, "change")}`, submit),
   ];
-});
+}

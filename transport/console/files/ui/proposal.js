@@ -1,11 +1,13 @@
 // One item of environment.diff: its fields, conflicts and files, and the controls that select it.
-import { principals, titleOf } from "../names.js";
+import { principals, scopes, titleOf } from "../names.js";
 import { href } from "../url.js";
 import { difference, sideOf } from "./difference.js";
 import { fill, h, note } from "./dom.js";
 import { excerpt, visibleText } from "./excerpt.js";
+import { readersOf } from "./reasons.js";
+import { reasonsOf } from "./proposal-groups.js";
 import { table } from "./table.js";
-import { bytes, hiddenPaths, status } from "./text.js";
+import { bytes, hiddenPaths, number, shortID, status } from "./text.js";
 
 /** @typedef {Item<"environment.diff">} Change */
 
@@ -88,6 +90,27 @@ function filesOf({ id, files = [], more_files: more }) {
   ] }), more && note("It may have further files. The screen of the object lists all.")];
 }
 
+/** @param {Change} change */
+function destinationOf({ scope_id: scope, level = "read", public: access }) {
+  return scope && [
+    h("p", {}, "The merge shares it into ", scopes.link(scope), ` at the level ${level}.`),
+    access && h("p", { class: "band warning" }, `That scope is public: ${readersOf(access)} can read its objects.`),
+  ];
+}
+
+/** @param {Change} change */
+function referrersOf({ cascades, referrers }) {
+  const ids = /** @type {string[]} */ (referrers?.ids ?? []);
+  const more = (referrers?.count ?? 0) - ids.length;
+  const links = ids.map((id, i) =>
+    [i > 0 ? ", " : " ", h("a", { href: href("objects", id), target: "_blank" }, h("code", {}, shortID(id)))]);
+  return [
+    cascades && h("p", { class: "band warning" }, "This also deletes the objects that refer to it.", links,
+      more > 0 && ` and ${number(more)} more`),
+    referrers?.maybe_hidden && note("If objects that you cannot read refer to it, they are deleted too."),
+  ];
+}
+
 /** A change in the state in which it is shown. A newer state gets a new Proposal, and so is never selected. */
 export class Proposal {
   /** The choice for the conflicts: draft, original, both, or empty. */
@@ -111,7 +134,7 @@ export class Proposal {
         change.authors.length > 0 && h("span", { class: "note authors" }, "by ", authorNames(change.authors))),
       this.#warning,
       change.hidden && h("p", { class: "band warning" }, "A part of this change is hidden from you, so you can only reject it."),
-      change.cascades && h("p", { class: "band warning" }, "This also deletes the objects that refer to it."),
+      reasonsOf(change), destinationOf(change), referrersOf(change),
       conditionsOf(change),
       hiddenPaths(change.redacted), fieldsOf(change), filesOf(change), change.conflicts.length > 0 && this.#conflicts(selectable && !change.hidden));
   }

@@ -7,6 +7,7 @@ import { announce, button, fill, h, note } from "./dom.js";
 import { lettersOn } from "./keys.js";
 import { openMerge } from "./merge.js";
 import { Proposal } from "./proposal.js";
+import { byRequest, groupHeading } from "./proposal-groups.js";
 import { empty, failure, Loader, skeleton } from "./states.js";
 import { count, number } from "./text.js";
 
@@ -79,7 +80,7 @@ export class Review {
    */
   reload(reason = "", refusals = new Map(), ended = []) {
     const earlier = new Map(this.#proposals.filter((p) => !ended.includes(p)).map((p) => [p.change.id, p]));
-    const last = this.#proposals.at(-1)?.change.id ?? "";
+    const last = this.#proposals.map((p) => p.change.id).sort().at(-1) ?? "";
     const isEnough = (/** @type {Change[]} */ changes) => changes.length > 0 && changes[changes.length - 1].id >= last;
     return this.loader.run((signal) => this.#read("", isEnough, signal), ({ changes, titles, next }) => {
       /** @type {Proposal[]} */
@@ -97,7 +98,7 @@ export class Review {
         }
         return proposal;
       });
-      fill(this.#list, this.#proposals.map((p) => p.element));
+      this.#showGroups();
       this.#showEnd(next);
       this.#report(reason, marked, earlier.size);
     }, (error) => this.#fail(error, () => this.reload(reason, refusals, ended)));
@@ -132,10 +133,20 @@ export class Review {
     this.loader.run((signal) => this.#read(cursor, (changes) => changes.length >= wanted, signal), ({ changes, titles, next }) => {
       const added = changes.map((change) => new Proposal(change, titles.get(change.id), this.merges));
       this.#proposals.push(...added);
-      this.#list.append(...added.map((p) => p.element));
+      this.#showGroups();
       this.#showEnd(next);
       focusOn(added[0] ?? this.#proposals.at(-1));
     }, (error) => this.#fail(error, () => this.#extend(wanted)));
+  }
+
+  /** Shows the changes by request, and puts them into that order. */
+  #showGroups() {
+    const groups = byRequest(this.#proposals);
+    this.#proposals = groups.flatMap(([, proposals]) => proposals);
+    fill(this.#list, groups.map(([request, proposals]) => [
+      (request !== "" || groups.length > 1) && groupHeading(request, proposals, this.merges),
+      proposals.map((p) => p.element),
+    ]));
   }
 
   /** @param {string | null} next */
@@ -190,7 +201,7 @@ export class Review {
   #decide(rejects) {
     const chosen = this.selected.length === 0 && !rejects ? [...this.#proposals] : this.selected;
     if (this.loader.busy) announce("The changes are being loaded");
-    else openMerge(this.screen.id, chosen, rejects, (reason, refusals, ended) => this.reload(reason, refusals, ended));
+    else openMerge(this.screen.id, this.#proposals, chosen, rejects, (...stop) => this.reload(...stop));
   }
 
   /**
