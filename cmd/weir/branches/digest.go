@@ -1,6 +1,7 @@
 package branches
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
@@ -14,8 +15,9 @@ const digestLength = 32
 
 var digestPattern = regexp.MustCompile(fmt.Sprintf(`^[0-9a-f]{%d}$`, digestLength))
 
-// pinnedState returns the state of a change that a digest covers, and that a merge with --state sends.
-func pinnedState(c *branch.Change) string { return c.State }
+// pinnedState returns the state of a change that a digest covers, and that a merge with --state sends. Nodes of
+// earlier releases have no field state.
+func pinnedState(c *branch.Change) string { return cmp.Or(c.FieldState, c.State) }
 
 // digestOf returns the value of --state for all changes of a branch.
 func digestOf(changes []*branch.Change) string {

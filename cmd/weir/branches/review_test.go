@@ -73,6 +73,24 @@ func TestMergeWithTheDigestOfADiff(t *testing.T) {
 	testkit.EqualText(t, r.live("data.n = 3"), 1)
 }
 
+func TestADigestOutlastsLiveChangesOfOtherFields(t *testing.T) {
+	r := newReviewer(t)
+	id := r.create("", `{"n":1}`)
+	r.patch(r.branch, id, `{"n":2}`)
+	r.patch("", id, `{"owner":"Ann"}`)
+	r.patch(r.branch, id, `{"n":3}`) // it takes over the owner
+	digest := r.digest()
+
+	r.patch("", id, `{"n":9}`)
+	r.expect(5, "environment merge cleanup --resolve draft --state "+digest, "the diff has changed")
+
+	r.patch("", id, `{"n":1,"owner":"Bob"}`)
+	r.beforeMerge = func() { r.patch("", id, `{"owner":"Eve"}`) }
+	r.expect(0, "environment merge cleanup --state "+digest, "done: 1 changed")
+	testkit.EqualText(t, r.live("data.n = 3 AND data.owner = 'Eve'"), 1)
+	testkit.EqualText(t, r.expect(0, "object get-version "+id+" 6 -o jsonpath=.change_reason"), "merged")
+}
+
 func TestDiffShowsScopesAndReferrers(t *testing.T) {
 	r := newReviewer(t)
 	r.store.Call(r.store.Admin(), "contract.set",
