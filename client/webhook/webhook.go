@@ -41,6 +41,8 @@ type Event struct {
 	ScopeID    string `json:"scope_id,omitempty"`
 	OrgID      string `json:"org_id,omitempty"`
 
+	// Effect is created, updated or deleted for an event about an object, whatever command has made the change.
+	Effect string `json:"effect,omitempty"`
 	// Version is the version of the object that the change created.
 	Version uint64 `json:"version,omitempty"`
 	// Data is the body of a custom or inbound event, or details of the change.

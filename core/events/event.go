@@ -29,6 +29,7 @@ const Prefix = urn.PrefixEvent
 type Event struct {
 	ID          urn.ID     `json:"id" doc:"ID of the event; it has the digits of its audit entry, and a dot and a number if that entry has several events"`
 	Type        string     `json:"type" doc:"what happened, such as object.updated; see event.types"`
+	Effect      string     `json:"effect,omitempty" doc:"for an event about an object: created, updated or deleted, as its live readers experience the change, whatever command has made it"`
 	Time        state.Time `json:"time" doc:"time of the change"`
 	Sequence    uint64     `json:"sequence" doc:"position in the audit trail; it never decreases from one event to the next"`
 	Revision    uint64     `json:"revision" doc:"revision of the state after the change"`
@@ -192,5 +193,5 @@ var exampleData = op.JSON(`{"before_version":1}`)
 // Example is an event for the documentation.
 var Example = Event{
 	ID: "evt_01890a5d0c1e7000a000000000000006", Type: "object.updated", Time: sample.Time, Sequence: 42, Revision: 80,
-	ActorID: "alice", TargetType: "note", TargetID: sample.Object, Version: 2, Data: &exampleData,
+	Effect: Updated, ActorID: "alice", TargetType: "note", TargetID: sample.Object, Version: 2, Data: &exampleData,
 }

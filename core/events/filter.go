@@ -19,6 +19,7 @@ const maxTypes = 20
 // Filter selects events. Empty fields are ignored.
 type Filter struct {
 	Type       string     `json:"type,omitempty" op:"query,max=2048,completes=event_type" doc:"only these types: up to 20, separated by commas; object.* matches all events of objects"`
+	Effect     string     `json:"effect,omitempty" op:"query,max=64,schema=4" doc:"only events about objects with these effects, separated by commas: created, updated or deleted; includes rollbacks, restores and merges"`
 	TargetID   urn.ID     `json:"target_id,omitempty" op:"query,max=512" doc:"only events about this record"`
 	TargetType string     `json:"target_type,omitempty" op:"query,compared=object_type,max=128" doc:"only targets of this type"`
 	ScopeID    urn.ID     `json:"scope_id,omitempty" op:"query,id=scp|org" doc:"only events about this scope, its records, and the objects that were shared into it or granted to it at the time; without the scopes below it"`
@@ -28,8 +29,10 @@ type Filter struct {
 	Through    string     `json:"through,omitempty" op:"query,max=8192,schema=3" doc:"only events about the objects whose reference with inherit named one of these objects at the time, while you can read that one; up to 200 IDs, with commas between them"`
 }
 
-func (f *Filter) patterns() []string {
-	return strings.FieldsFunc(f.Type, func(r rune) bool { return r == ',' || r == ' ' })
+func (f *Filter) patterns() []string { return splitList(f.Type) }
+
+func splitList(text string) []string {
+	return strings.FieldsFunc(text, func(r rune) bool { return r == ',' || r == ' ' })
 }
 
 // Validate returns a fault for a filter that no event can match.
@@ -44,6 +47,10 @@ func (f *Filter) Validate() *fault.Fault {
 		return invalidParameter("until", "must not be before since")
 	case f.Through != "" && f.ScopeID != "":
 		return invalidParameter("through", "selects the objects by itself; omit scope_id")
+	}
+
+	if invalid := f.validateEffects(); invalid != nil {
+		return invalid
 	}
 
 	_, invalid := objects.ParseThrough(f.Through)
@@ -62,7 +69,7 @@ func Invalid(member, detail string) *fault.Fault {
 	return fault.InvalidAs("/"+member, string(fault.ValidationFailed), detail)
 }
 
-// Matches reports whether an event matches the filter, apart from its scope; see InScope.
+// Matches reports whether an event matches the filter, apart from its scope and its effect; see InScopeWith.
 func (f *Filter) Matches(e *Event) bool {
 	return (f.TargetID == "" || f.TargetID == e.TargetID) && (f.TargetType == "" || f.TargetType == e.TargetType) &&
 		(f.ActorID == "" || f.ActorID == e.ActorID) && f.Since <= e.Time && (f.Until == 0 || e.Time <= f.Until) &&
@@ -75,13 +82,17 @@ func (f *Filter) Selects(v *op.View, e *Event) bool {
 		!f.omitsInherited(v, e)
 }
 
-// contains reports whether an event is in the scope of the filter, or belongs to one of its targets.
+// contains reports whether an event has an effect of the filter, and is in its scope or belongs to one of its targets.
 func (f *Filter) contains(v *op.View, e *Event) bool {
 	if f.Through != "" {
-		return f.readsThrough(v, e)
+		return f.readsThrough(v, e) && hasEffect(v, e, f.effects())
 	}
 
-	return (f.ScopeID == "" && f.TargetID != "") || InScope(v, e, f.ScopeID)
+	if f.ScopeID == "" && f.TargetID != "" {
+		return hasEffect(v, e, f.effects())
+	}
+
+	return InScopeWith(v, e, f.ScopeID, f.effects())
 }
 
 // InScope reports whether the target of an event is a scope, belongs to it, or was shared into it or granted to it at

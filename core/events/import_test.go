@@ -103,6 +103,8 @@ func TestListsHaveAnEventForEachImport(t *testing.T) {
 			"target":         {s.reader, events.Filter{TargetID: invoices[4]}, slices.Concat(all[4:5], all[15:])},
 			"target type":    {s.reader, events.Filter{TargetType: "order"}, all[12:15]},
 			"type":           {s.reader, events.Filter{Type: "object.deleted"}, all[16:]},
+			"created":        {s.reader, events.Filter{Effect: events.Created}, all[:15]},
+			"other effects":  {s.reader, events.Filter{Effect: "updated,deleted"}, all[15:]},
 			"outsider":       {s.outsider, events.Filter{Type: "object.*"}, nil},
 		} {
 			for _, limit := range []int{1, 5, 12, 100} {

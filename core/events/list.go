@@ -29,7 +29,7 @@ type ListInput struct {
 // List returns the events that the caller may see.
 var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Event]]{
 	Name:    "list",
-	Schema:  3,
+	Schema:  4,
 	Summary: "List the events that you may see.",
 	Doc: "You see the events of the records that you have access to now, and with the permission audit.read all events. If an object was " +
 		"deleted or is not shared any more, you see the events from the time when you could read it, as long as you remain a member of the " +

@@ -36,7 +36,13 @@ func (f *Filter) showFrom(v *op.View, e *Event, scope, object urn.ID) (Event, bo
 	if h, ok := objects.Find(v.Now, object); !ok || h.OwnerID != e.ActorID { // other actors are members, hosts or agents
 		public.ActorID = ""
 	}
-	if !f.Matches(&public) || !inOrg(v, e) || !concernsPublic(v, e, scope, object) {
+	if !f.Matches(&public) || !inOrg(v, e) || !hasEffect(v, e, f.effects()) {
+		return Event{}, false
+	}
+
+	// A stream that selects effects lacks the end of the share, by which others learn that a promotion was undone.
+	ended := f.Effect != "" && endsLiveObject(v, e) && access.ReadPubliclyAt(v, scope, object, e.Revision-1, e.Time)
+	if !ended && !concernsPublic(v, e, scope, object) {
 		return Event{}, false
 	}
 

@@ -22,6 +22,10 @@ const maxObjectTerms = 64
 func (f *Filter) search(v *op.View) (audit.Filter, [][]op.Term) {
 	filter := audit.Filter{TargetID: f.TargetID, TargetType: f.TargetType, ActorID: f.ActorID, Since: f.Since, Until: f.Until}
 	terms := typeTerms(f.patterns())
+	if f.Effect != "" {
+		terms = append(terms, termsOf("entity", []string{op.EntityObject, flow.EntityStage}))
+	}
+
 	if f.Through != "" {
 		return filter, append(terms, inheritingTerms(v.Now))
 	}

@@ -17,16 +17,19 @@ import (
 // Show returns an event with its data, for a caller that may see it.
 func Show(v *op.View, e *Event) Event {
 	shown := *e
+	shown.Effect = EffectOf(v, e)
 	if e.Entry.Entity == op.EntityObject {
 		shown.Version = versionOf(v, e)
 	} else {
 		shown.OrgID = OrgOf(v, e)
 	}
+
 	if e.Entry.Entity != Entity {
 		data := details(v, e)
 		shown.Data = &data
 		return shown
 	}
+
 	switch row, ok := stored.Find(v.Now, e.ID); {
 	case !ok || v.Time >= e.Time+retention:
 		shown.DataExpired = true

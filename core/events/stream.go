@@ -33,7 +33,7 @@ type StreamInput struct {
 // Stream sends the events that the caller may see as they happen.
 var Stream = op.NewFeed[StreamInput, Event](Ops, op.Spec[StreamInput, op.Raw]{
 	Name:    "stream",
-	Schema:  3,
+	Schema:  4,
 	Summary: "Follow the events that you may see, as they happen.",
 	Doc: "The response consists of server-sent events. Each has an id, with which the stream resumes on any node without a missing or " +
 		"repeated event. The stream ends when your credential expires or is revoked, or after the last event up to until. " +

@@ -98,7 +98,7 @@ func (e *Endpoint) Matches(v *op.View, event *events.Event) bool {
 	case len(e.TargetTypes) > 0 && !slices.Contains(e.TargetTypes, event.TargetType):
 		return false
 	}
-	return events.InScope(v, event, e.ScopeID)
+	return events.InScopeWith(v, event, e.ScopeID, e.Effects)
 }
 
 // Wants reports whether the owner, which is the caller of the view, has asked for an event that it can see.

@@ -32,6 +32,7 @@ type CreateInput struct {
 	ScopeID     urn.ID   `json:"scope_id,omitempty" op:"id=scp|org" doc:"send only events about this scope and the objects that are shared into it"`
 	Payload     string   `json:"payload,omitempty" op:"enum=thin|full" doc:"thin (default) sends IDs; full adds the state of the target"`
 	Ordering    string   `json:"ordering,omitempty" op:"enum=none|per_target" doc:"none (default), or per_target to send the events of a target one after another"`
+	Effects     []string `json:"effects,omitempty" op:"max=50,words,enum=created|updated|deleted,schema=2,since=13" doc:"send only events about objects with these effects; includes rollbacks, restores and merges"`
 	HeadersInput
 	SealedSecret op.Sealed `json:"sealed_secret,omitempty" op:"prepared" doc:"the secret, encrypted"`
 }
@@ -40,6 +41,7 @@ type CreateInput struct {
 var Create = op.NewCommand(Ops, op.Spec[CreateInput, WithSecret]{
 	Name:    "create",
 	Since:   feature.Events,
+	Schema:  2,
 	Summary: "Create a webhook; its signing secret is shown once.",
 	Doc: "The webhook receives the later events that you could list with the same credential. It inherits the permission scopes, " +
 		"the organization and the expiry of an API key. A principal can have 100 webhooks.",
@@ -60,12 +62,17 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, WithSecret]{
 	},
 	Assemble: (*WithSecret).assemble,
 }, func(tx *op.Tx, in CreateInput) (_ WithSecret, err error) {
+	if f := events.CheckEffects(in.Effects, in.EventTypes); f != nil {
+		return WithSecret{}, f
+	}
+
 	e := &Endpoint{
 		ID: tx.NewID(prefix), OwnerID: tx.Caller.ID, CreatedAt: tx.Time(), Indexed: feature.OrgRecords.Enabled(tx),
 		Secrets: []Secret{{CreatedAt: tx.Time(), Value: in.SealedSecret}},
 		Settings: Settings{
 			Name: in.Name, EventTypes: set(in.EventTypes), TargetTypes: set(in.TargetTypes), Headers: in.or(nil, tx.Time()),
 			Payload: cmp.Or(in.Payload, "thin"), Ordering: cmp.Or(in.Ordering, "none"), Status: Active,
+			Effects: set(in.Effects),
 		},
 	}
 	if in.ScopeID != "" {

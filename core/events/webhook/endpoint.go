@@ -76,6 +76,8 @@ type Settings struct {
 	Restrictions apikey.Restrictions `cbor:"21,keyasint" json:"restrictions" doc:"the restrictions of the credential that set the URL; they apply to all deliveries"`
 	// ConfiguredIn is system.CopyID.
 	ConfiguredIn string `cbor:"22,keyasint,omitempty" json:"configured_in,omitempty" doc:"in a copy of a cluster, the copy in which the URL was set; requests are sent only from there"`
+
+	Effects []string `cbor:"23,keyasint,omitempty" json:"effects,omitempty" doc:"the effects of the events about objects to send; if absent, the effect does not matter"`
 }
 
 // Endpoint is the stored form of a webhook. Its JSON form contains nothing sealed.

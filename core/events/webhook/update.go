@@ -3,6 +3,7 @@ package webhook
 import (
 	"cmp"
 
+	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
@@ -19,6 +20,7 @@ type UpdateInput struct {
 	ScopeID     op.Patch[urn.ID]   `json:"scope_id,omitzero" op:"id=scp|org" doc:"send only events about this scope; null for all"`
 	Payload     string             `json:"payload,omitempty" op:"enum=thin|full" doc:"thin sends IDs; full adds the state of the target"`
 	Ordering    string             `json:"ordering,omitempty" op:"enum=none|per_target" doc:"none, or per_target to send the events of a target one after another"`
+	Effects     op.Patch[[]string] `json:"effects,omitzero" op:"max=50,words,enum=created|updated|deleted,schema=2,since=13" doc:"send only events about objects with these effects; null or empty for all events"`
 	HeadersInput
 }
 
@@ -26,6 +28,7 @@ type UpdateInput struct {
 var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Webhook]{
 	Name:    "update",
 	Since:   feature.Events,
+	Schema:  2,
 	Summary: "Change a webhook, also for the events that are not delivered yet.",
 	Doc: "A new URL makes an unreachable or disabled webhook active. If you send url, even the current one, the webhook inherits " +
 		"the restrictions of the credential that you use now. A URL with another scheme, host or port removes the headers, unless you send them again.",
@@ -68,6 +71,11 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Webhook]{
 
 	e.Name, e.Headers = in.Name.Or(e.Name), in.or(e.Headers, tx.Time())
 	e.EventTypes, e.TargetTypes = set(in.EventTypes.Or(e.EventTypes)), set(in.TargetTypes.Or(e.TargetTypes))
+	e.Effects = set(in.Effects.Or(e.Effects))
+	if f := events.CheckEffects(e.Effects, e.EventTypes); f != nil {
+		return Webhook{}, f
+	}
+
 	e.Payload, e.Ordering = cmp.Or(in.Payload, e.Payload), cmp.Or(in.Ordering, e.Ordering)
 	if e.URL != before.URL && e.Status == Disabled {
 		e.Status, e.Reason = Active, ""

@@ -70,6 +70,11 @@ func set[T cmp.Ordered](values []T) []T { return slices.Compact(slices.Sorted(sl
 
 // complete fills in the defaults of a new or changed rule, and checks it. before is the zero Rule for a new one.
 func (r *Rule) complete(tx *op.Tx, action string, before *Rule) error {
+	if f := events.CheckEffects(r.Effects, r.EventTypes); f != nil {
+		return f
+	}
+
+	r.Effects = set(r.Effects)
 	r.EventTypes, r.TargetTypes = set(r.EventTypes), set(r.TargetTypes)
 	r.Channels = slices.DeleteFunc([]string{InApp, Email, Webhook}, func(c string) bool { return !slices.Contains(r.Channels, c) })
 	r.Recipients = Recipients{set(r.Recipients.Principals), set(r.Recipients.Roles)}

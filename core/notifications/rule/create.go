@@ -24,6 +24,8 @@ type CreateInput struct {
 	Body        string     `json:"body,omitempty" op:"max=4096" doc:"mustache template of the body; by default the type and the ID of the target"`
 
 	ExcludeActor bool `json:"exclude_actor,omitempty" op:"schema=2,since=11" doc:"do not notify the principal that caused the event"`
+
+	Effects []string `json:"effects,omitempty" op:"max=50,words,enum=created|updated|deleted,schema=3,since=13" doc:"match only events about objects with these effects; with the event type object.*, that includes rollbacks, restores and merges"`
 }
 
 var changeFaults = []fault.Code{fault.NotFound, fault.PermissionDenied, fault.LimitExceeded, fault.PreconditionFailed, fault.OrgMismatch}
@@ -32,7 +34,7 @@ var changeFaults = []fault.Code{fault.NotFound, fault.PermissionDenied, fault.Li
 var Create = op.NewCommand(Ops, op.Spec[CreateInput, Rule]{
 	Name:    "create",
 	Since:   feature.Notifications,
-	Schema:  2,
+	Schema:  3,
 	Summary: "Create a rule that notifies principals of later events.",
 	Doc: "A recipient is notified only of the events that it can see. Templates can use event_type, target_type, target_id, actor_name, " +
 		"scope_name, time, link, more, and the data of the event, such as data.number. A principal and a scope can each have 100 rules.",
@@ -53,7 +55,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Rule]{
 	r := &Rule{ID: tx.NewID(prefix), OwnerID: tx.Caller.ID, CreatedAt: tx.Time(), Indexed: indexed, Settings: Settings{
 		Name: in.Name, EventTypes: in.EventTypes, TargetTypes: in.TargetTypes, ScopeID: in.ScopeID, Recipients: in.Recipients,
 		Channels: in.Channels, WebhookID: in.WebhookID, Topic: in.Topic, Title: in.Title, Body: in.Body, Status: Active,
-		ExcludeActor: in.ExcludeActor,
+		ExcludeActor: in.ExcludeActor, Effects: in.Effects,
 	}}
 	if org := tx.View().OrgID(); org != op.Personal {
 		r.OrgID = org

@@ -71,6 +71,8 @@ type Settings struct {
 	Status      string     `cbor:"21,keyasint" json:"status" doc:"active, paused or archived"`
 
 	ExcludeActor bool `cbor:"22,keyasint,omitempty" json:"exclude_actor,omitempty" doc:"whether it leaves out the principal that caused the event"`
+
+	Effects []string `cbor:"23,keyasint,omitempty" json:"effects,omitempty" doc:"the effects of the events about objects that it matches; if absent, the effect does not matter"`
 }
 
 // Rule is a notification rule.
@@ -142,7 +144,8 @@ func (r *Rule) Before(v *op.View, revision uint64) (was *Rule, ok bool) {
 // Matches reports whether an event passes the filters.
 func (r *Rule) Matches(v *op.View, e *events.Event) bool {
 	return events.MatchType(r.EventTypes, e.Type) && (len(r.TargetTypes) == 0 || slices.Contains(r.TargetTypes, e.TargetType)) &&
-		events.InScope(v, e, r.ScopeID) && (r.ScopeID != "" || r.OrgID == "" || r.OrgID == events.OrgOf(v, e))
+		events.InScopeWith(v, e, r.ScopeID, r.Effects) &&
+		(r.ScopeID != "" || r.OrgID == "" || r.OrgID == events.OrgOf(v, e))
 }
 
 // Totals describes all rules, so that the leader reads neither rules nor the trail without need.

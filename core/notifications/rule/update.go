@@ -26,13 +26,15 @@ type UpdateInput struct {
 	Body        op.Patch[string]   `json:"body,omitzero" op:"max=4096" doc:"mustache template of the body; null for the default"`
 
 	ExcludeActor *bool `json:"exclude_actor,omitempty" op:"schema=2,since=11" doc:"do not notify the principal that caused the event"`
+
+	Effects op.Patch[[]string] `json:"effects,omitzero" op:"max=50,words,enum=created|updated|deleted,schema=3,since=13" doc:"match only events about objects with these effects; null or empty for all events"`
 }
 
 // Update changes the settings of a rule.
 var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Rule]{
 	Name:      "update",
 	Since:     feature.Notifications,
-	Schema:    2,
+	Schema:    3,
 	Summary:   "Change a notification rule.",
 	Doc:       "New templates also apply to existing notifications; all else only to later events.",
 	Route:     "PATCH /v1/notification-rules/{id}",
@@ -66,6 +68,7 @@ func (in *UpdateInput) apply(s *Settings) {
 	if len(in.Channels) > 0 {
 		s.Channels = in.Channels
 	}
+	s.Effects = in.Effects.Or(s.Effects)
 	s.ExcludeActor = optional.Or(in.ExcludeActor, s.ExcludeActor)
 	s.Recipients = optional.Or(in.Recipients, s.Recipients)
 }
