@@ -81,7 +81,10 @@ func decide(v state.View, r op.Request) op.Decision {
 		d.Allowed, d.Frozen = false, true
 	case d.Allowed && changesPublished(v, &r):
 		d.Allowed, d.Published = false, true
-	case !d.Allowed && d.Visible:
+	case d.Allowed:
+		d.Refusal = agentRefusal(v, &r)
+		d.Allowed = d.Refusal == nil
+	case d.Visible:
 		d.Imported, d.InEnvironment = importOf(v, &r), r.Need == op.Own && hasHome(v, r.Target)
 		if d.InEnvironment && state.OrZero(objects.Find(v, r.Target.ID)).IsDraft() {
 			d.Refusal = objects.IsDraftError()

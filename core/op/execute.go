@@ -84,7 +84,17 @@ func Execute(o *Operation, tx *Tx, in any) (any, error) {
 		defer func() { tx.Caller.AllData = false }() // the next operation of a batch has its own input
 	}
 
-	return executeUnlessFrozen(o, tx, in)
+	records := len(tx.records)
+	out, err := executeUnlessFrozen(o, tx, in)
+	if err != nil {
+		return out, err
+	}
+
+	if err := tx.checkAgentRecords(records); err != nil {
+		return nil, err
+	}
+
+	return out, nil
 }
 
 func execute(o *Operation, tx *Tx, in any) (any, error) {

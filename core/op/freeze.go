@@ -74,14 +74,18 @@ func executeUnlessFrozen(o *Operation, tx *Tx, in any) (any, error) {
 	return out, tx.checkRecords(records).ErrorOrNil()
 }
 
-// runUnlessFrozen applies the stage to a part of a handler that can be undone by itself.
+// runUnlessFrozen applies the stage, and the one for agents, to a part of a handler that can be undone by itself.
 func (tx *Tx) runUnlessFrozen(part func() error) error {
 	records := len(tx.records)
 	if err := part(); err != nil {
 		return err
 	}
 
-	return tx.checkRecords(records).ErrorOrNil()
+	if f := tx.checkRecords(records); f != nil {
+		return f
+	}
+
+	return tx.checkAgentRecords(records)
 }
 
 func (tx *Tx) isExempt(o *Operation, in any) bool {
@@ -112,9 +116,13 @@ func (tx *Tx) CheckFreeze(place Target) *fault.Fault {
 	return nil
 }
 
-// CheckRevert returns a fault if Entity.Revert has just made a change that the frozen organization of the entity does
-// not allow. before is the state that it has replaced.
+// CheckRevert returns a fault if Entity.Revert has just made a change that the organization of the entity does not
+// allow, because it is frozen or limits agents. before is the state that it has replaced.
 func (tx *Tx) CheckRevert(e *Entity, id urn.ID, before *EntityState) *fault.Fault {
+	if f := tx.checkAgentChange(e, id); f != nil {
+		return f
+	}
+
 	if !tx.isEntityFrozen(e, id) || tx.allowsChange(e, id, before) {
 		return nil
 	}

@@ -106,6 +106,10 @@ func (p *Prober) Allows(o *Operation, id urn.ID) (bool, error) {
 }
 
 func (p *Prober) try(tx *Tx, o *Operation, id urn.ID) bool {
+	if isRefusedToAgent(tx, o, id) {
+		return false
+	}
+
 	if id != "" && !o.probing.fitsField(id) {
 		if isRefusedAsFrozen(tx, o, probeInput(o, ""), id) {
 			return false

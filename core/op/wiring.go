@@ -3,6 +3,7 @@ package op
 import (
 	"iter"
 
+	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -18,6 +19,8 @@ type Wiring struct {
 	OrgOfScope func(v state.View, scope, principal urn.ID, at state.Time) urn.ID
 	// InFrozenOrg reports whether a scope or an object belongs to a frozen organization.
 	InFrozenOrg func(v state.View, place Target) bool
+	// AgentRefusal returns the fault for an agent's change in a scope or of an object; nil if its organization allows it.
+	AgentRefusal func(v state.View, place Target) *fault.Fault
 	// Commands run after the handlers of their commands, in this order.
 	Commands []Callback
 	// Examiners compute the findings of commands, on the node that receives them.

@@ -33,6 +33,7 @@ type scopeContent struct {
 	// Public is only ever narrowed by a rollback.
 	Public   Public `json:"public,omitzero"`
 	ModelKey string `json:"model_key,omitempty"`
+	Agents   string `json:"agents,omitempty"`
 }
 
 func (h *Header) content() scopeContent {
@@ -40,7 +41,7 @@ func (h *Header) content() scopeContent {
 	return scopeContent{
 		Name: s.Name, Description: s.Description, Metadata: string(s.Metadata), Status: s.Status, Slug: h.Slug, Frozen: h.Frozen,
 		OwnsObjects: h.OwnsObjects, RestrictsGuests: h.RestrictsGuests, Public: h.public(),
-		RefusesPersonal: h.RefusesPersonal, ModelKey: h.ModelKey,
+		RefusesPersonal: h.RefusesPersonal, ModelKey: h.ModelKey, Agents: h.Agents,
 	}
 }
 
@@ -104,6 +105,7 @@ func revertScope(tx *op.Tx, h, was *Header) error {
 	h.Archived, h.Frozen, h.Suspended = was.Archived, was.Frozen, was.Suspended
 	h.OwnsObjects, h.RestrictsGuests = was.OwnsObjects, was.RestrictsGuests
 	h.RefusesPersonal = was.RefusesPersonal
+	h.Agents = was.Agents
 	h.Readers, h.Sharers = was.Readers, was.Sharers
 	if f := h.checkSlugFree(tx); f != nil {
 		return f

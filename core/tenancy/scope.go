@@ -87,6 +87,8 @@ type Header struct {
 	RefusesPersonal bool `cbor:"29,keyasint,omitempty" json:"refuses_personal,omitempty"`
 	// ModelKey ties the scope to the model of an application; see package modelkey.
 	ModelKey string `cbor:"30,keyasint,omitempty" json:"model_key,omitempty"`
+	// Agents is the setting agents of an organization: AgentsPropose, AgentsRead, or empty.
+	Agents string `cbor:"31,keyasint,omitempty" json:"agents,omitempty"`
 }
 
 // Status returns the status that results from the flags.

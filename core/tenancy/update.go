@@ -121,7 +121,7 @@ func (h *Header) amend(tx *op.Tx, version uint64, change func() *fault.Fault) *f
 	}
 	if h.Name != before.Name || h.Slug != before.Slug || h.Description != before.Description || !bytes.Equal(h.Metadata, before.Metadata) || h.OwnsObjects != before.OwnsObjects ||
 		h.MaySend != before.MaySend || h.RestrictsGuests != before.RestrictsGuests || h.public() != before.public() ||
-		h.RefusesPersonal != before.RefusesPersonal || h.ModelKey != before.ModelKey {
+		h.RefusesPersonal != before.RefusesPersonal || h.ModelKey != before.ModelKey || h.Agents != before.Agents {
 		h.change(tx, "scope_modify", before)
 	}
 	return nil

@@ -21,6 +21,8 @@ type CreateInput struct {
 	GuestsCreate *bool   `json:"guests_create,omitempty" op:"schema=3,since=12" doc:"whether guests without the write level in any of its scopes can create and import objects in it; true if absent"`
 
 	PersonalObjects *bool `json:"personal_objects,omitempty" op:"schema=4,since=13" doc:"whether personal objects, which its guards do not cover, can be shared into its scopes; true if absent"`
+
+	Agents string `json:"agents,omitempty" op:"enum=write|propose|read,schema=5,since=13" doc:"whether agents can write its objects, only propose changes in branches, or only read; write if absent"`
 }
 
 // Created is a new organization with its first member.
@@ -32,7 +34,7 @@ type Created struct {
 // Create creates an organization with the caller as its owner.
 var Create = op.NewCommand(Ops, op.Spec[CreateInput, Created]{
 	Name:     "create",
-	Schema:   4,
+	Schema:   5,
 	Summary:  "Create an organization; you become its owner.",
 	Route:    "POST /v1/orgs",
 	Status:   201,
@@ -55,6 +57,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Created]{
 	h := &tenancy.Header{Name: optional.Or(in.Name, ""), Slug: optional.Or(in.Slug, ""), OwnsObjects: in.OwnsObjects}
 	h.RestrictsGuests = !optional.Or(in.GuestsCreate, true)
 	h.RefusesPersonal = !optional.Or(in.PersonalObjects, true)
+	h.SetAgents(in.Agents)
 	m, f := h.CreateOrg(tx)
 	if f != nil {
 		return Created{}, f

@@ -33,6 +33,8 @@ type Org struct {
 	Accepted     *bool        `json:"accepted,omitempty" doc:"false if your membership is only an offer; only in org.list with mine"`
 
 	PersonalObjects *bool `json:"personal_objects,omitempty" doc:"false if personal objects cannot be shared into its scopes; absent otherwise"`
+
+	Agents string `json:"agents,omitempty" doc:"propose if agents can change its objects only in branches, and read if they can change nothing; absent for write"`
 	op.Examined
 }
 
@@ -50,6 +52,7 @@ func show(v state.View, h *tenancy.Header) Org {
 	if feature.Oversight.Enabled(v) {
 		o.GuestsCreate = new(!h.RestrictsGuests)
 	}
+	o.Agents = h.Agents
 	if h.RefusesPersonal {
 		o.PersonalObjects = new(false)
 	}

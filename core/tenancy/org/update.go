@@ -20,6 +20,8 @@ type UpdateInput struct {
 	GuestsCreate *bool  `json:"guests_create,omitempty" op:"schema=4,since=12" doc:"whether guests without the write level in any of its scopes can create and import objects in it"`
 
 	PersonalObjects *bool `json:"personal_objects,omitempty" op:"schema=5,since=13" doc:"whether personal objects, which its guards do not cover, can be shared into its scopes; with false, the findings report the existing shares"`
+
+	Agents string `json:"agents,omitempty" op:"enum=write|propose|read,schema=6,since=13" doc:"whether agents can write its objects, only propose changes in branches, or only read"`
 }
 
 func (in UpdateInput) target() op.Target { return op.Scope(in.ID) }
@@ -38,7 +40,7 @@ func setsMaySend(tx *op.Tx, in UpdateInput) bool { return decideMaySend(tx.View(
 // organization is suspended.
 var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Org]{
 	Name:    "update",
-	Schema:  5,
+	Schema:  6,
 	Summary: "Change the name, slug or settings of an organization.",
 	Doc:     "Only cluster administrators change may_send, for which they need no role in the organization. No rollback changes it.",
 	Route:   "PATCH /v1/orgs/{id}",
@@ -69,6 +71,7 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Org]{
 		h.OwnsObjects = optional.Or(in.OwnsObjects, h.OwnsObjects)
 		h.RestrictsGuests = !optional.Or(in.GuestsCreate, !h.RestrictsGuests)
 		h.RefusesPersonal = !optional.Or(in.PersonalObjects, !h.RefusesPersonal)
+		h.SetAgents(in.Agents)
 		return nil
 	})
 	if f != nil {
