@@ -95,7 +95,7 @@ func NewWiring() Wiring {
 	return Wiring{
 		Op: op.Wiring{
 			Authorizer: access.Authorizer{}, CheckAgent: access.CheckAgent, DecideInBranch: access.DecideInBranch,
-			OrgOfScope: tenancy.OrgOfScope, InFrozenOrg: tenancy.InFrozenOrg,
+			OrgOfScope: tenancy.OrgOfScope, InFrozenOrg: tenancy.InFrozenOrg, AgentRefusal: tenancy.AgentRefusal,
 			Commands: commandCallbacks(), Examiners: guards.Examiners(),
 		},
 		Objects:    objectCallbacks(),
@@ -199,11 +199,17 @@ func objectChecks() objects.Wiring {
 		contents = writes | change.Rollback.With(change.Update) | entries | reentries
 		// changes alter the content or the lifecycle of a stored object.
 		changes = change.Request.With(change.Update) | removals | restores | rollbacks
+		// transfers also include the requests that change an owner.
+		transfers = moves | change.Request.With(change.Transfer)
 	)
 
 	return objects.Wiring{
 		BeforeSeal: []objects.Check{
-			// The first check, so that no other one answers a guest.
+			// The first two checks, so that no other one answers an agent or a guest.
+			{
+				Name: "agents", Objects: creations | changes | revivals | entries | transfers,
+				Files: creations | changes, Since: feature.AgentPolicies, Run: tenancy.CheckAgentPolicy,
+			},
 			{Name: "guests_create", Objects: creations | entries, Files: creations, Since: since, Applies: tenancy.RestrictsGuests, Run: tenancy.CheckGuestChange},
 			{Name: "drafts", Objects: changes, Since: feature.Branches, Unless: access.IsNotDraft, Run: access.CheckDraft},
 			{
