@@ -119,6 +119,7 @@ func (s *step) examine(c *cascade, p *pending) (done bool) {
 			switch h, declared := r.binding(s.tx, target, contract.Cascade); {
 			case r.LinkedLate > p.Revision:
 			case len(declared) == 0 || s.stays(h) || c.ByAgent && tenancy.IsPublished(s.tx, h):
+			case c.ByAgent && tenancy.AgentRefusalOf(s.tx, h) != nil:
 			case s.deniedByData(p, h):
 			case !s.isRestricted(h):
 				s.delete(c, root, h)
