@@ -106,6 +106,10 @@ func (r *rollback) checkRights(t target, e *chain.Entry) error {
 		return &op.AccessDenied{Fault: d.Fault(op.None), Action: "rollback", Target: t.opTarget(), Decision: d}
 	}
 
+	if err := r.explainToAgent(t, &k, d); err != nil {
+		return err
+	}
+
 	f := fault.New(fault.RollbackDenied, "%s", onlyVisible)
 	if usedAllData(e) && !r.in.AllData && r.tx.Caller.Holds(op.WriteData) {
 		f = fault.New(fault.RollbackDenied, "%s", needsAllData)
