@@ -24,6 +24,7 @@ func delegating(t *testing.T, admin *program, d *dev) {
 	gone := bot.field("id", "object", "create", "--type", "draft", "--data", "{}")
 	org := strings.TrimSpace(ann.ok("org", "create", "--name", "Agency", "--owns-objects=false", "-o", "jsonpath=.org.id"))
 	withOrg := func(org string) *program { return newProgram(t, append([]string{"WEIR_ORG=" + org}, ann.env...)...) }
+
 	for _, row := range []struct {
 		as           *program
 		args         string
@@ -60,6 +61,10 @@ func delegating(t *testing.T, admin *program, d *dev) {
 		{withOrg("none"), "key create " + id + " --name ci", 0, "", ""},
 		{withOrg(org), "agent create --name Ambient -o json", 0, org, "not confined"},
 		{withOrg("none"), "agent create --name Personal", 0, "the agent is not confined", ""},
+		{ann, "org update " + org + " --agents propose -o json", 0, "propose", ""},
+		{ann, "agent create --name Direct --org " + org, 0, "only propose changes", ""},
+		{ann, "agent create --name Proposer --branch --org " + org, 0, "", "only propose changes"},
+		{ann, "agent list --org-id Agency", 0, "Proposer", "Personal"},
 	} {
 		r := row.as.run("", strings.Fields(row.args)...)
 		if out := r.out + r.err; r.status != row.status || !strings.Contains(out, row.want) || row.absent != "" && strings.Contains(out, row.absent) {

@@ -1,6 +1,7 @@
 package agents
 
 import (
+	"context"
 	"fmt"
 	"os"
 
@@ -13,6 +14,8 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity/agent"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/tenancy/org"
 )
 
 // newCreate returns the command of agent.create, which also prints the configuration of common MCP clients.
@@ -35,6 +38,7 @@ func printCreated(c *cobra.Command, target *remote.Target, created op.JSON) erro
 	if err := op.Unmarshal(created, &a); err != nil {
 		return fmt.Errorf("read the response: %w", err)
 	}
+
 	runner, endpoint, err := target.Connect(false)
 	if err != nil {
 		return err
@@ -46,6 +50,7 @@ func printCreated(c *cobra.Command, target *remote.Target, created op.JSON) erro
 		}
 		return fault.New(fault.FeatureLevel, "--org confines an agent only from feature level 12; raise the level, or create the agent with an API key of the organization")
 	}
+
 	if err := output.Show(c.OutOrStdout(), target.Output, created); err != nil {
 		return err
 	}
@@ -56,10 +61,30 @@ func printCreated(c *cobra.Command, target *remote.Target, created op.JSON) erro
 	} else if endpoint.Org != "" && a.OrgID == "" {
 		c.PrintErrln("\nwarning: the agent is not confined; WEIR_ORG confines it only from feature level 12")
 	}
+
+	c.PrintErr(limitOfOrg(c.Context(), runner, a))
 	if found, _ := named(c, runner, a.Name); len(found) > 1 { // the key need not allow the list
 		c.PrintErrf("\nwarning: %d of your agents have this name, so weir agent undo needs the ID %s\n", len(found), output.Clean(string(a.ID)))
 	}
 	return err
+}
+
+// limitOfOrg returns a warning if the organization of a new agent refuses all its changes.
+func limitOfOrg(ctx context.Context, runner op.Runner, a agent.Agent) string {
+	if a.OrgID == "" {
+		return ""
+	}
+
+	o, _ := org.Get.Call(ctx, runner, org.GetInput{ID: a.OrgID}) // the key need not allow it
+	if o.Agents == tenancy.AgentsRead {
+		return "\nwarning: the organization lets agents only read\n"
+	}
+
+	if o.Agents == tenancy.AgentsPropose && !a.EnvironmentID.IsBranch() {
+		return "\nwarning: the organization lets agents only propose changes; for that, create one with --branch\n"
+	}
+
+	return ""
 }
 
 // howToReview returns the commands for the branch of a new agent; nothing if it has none.

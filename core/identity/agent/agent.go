@@ -80,9 +80,10 @@ type RevokeInput struct {
 // Revoke ends an agent. Revoking it again has no effect.
 var Revoke = op.NewCommand(Ops, op.Spec[RevokeInput, op.Nothing]{
 	Name: "revoke", Since: feature.Agents, Summary: "Revoke an agent. All nodes reject it immediately.",
-	Route:   "DELETE /v1/agents/{id}",
-	Doc:     "Its changes remain, and can still be rolled back.",
-	Access:  op.Or(op.Holding("revoke", managesAll...), "the agent's user", decideRevoke),
+	Route: "DELETE /v1/agents/{id}",
+	Doc:   "Its changes remain, and can still be rolled back.",
+	Access: op.Or(op.Holding("revoke", managesAll...),
+		"the agent's user, and the owners of the organization that it is confined to", decideRevoke),
 	Faults:  []fault.Code{fault.NotFound},
 	Example: RevokeInput{ID: example.ID},
 	Undo:    op.Final(fault.Reason("agent-revoked", "a revoked agent cannot be restored; create a new one")),
@@ -96,14 +97,20 @@ var Revoke = op.NewCommand(Ops, op.Spec[RevokeInput, op.Nothing]{
 	return op.Nothing{}, nil
 })
 
-// decideRevoke allows the user regardless of rules, and hides the agent from callers without a permission.
+// decideRevoke allows the user regardless of rules, and the owners of the agent's organization. It hides the agent from
+// other callers without a permission.
 func decideRevoke(v *op.View, in RevokeInput) *op.Decision {
 	c, ok := apikey.OfAgent(v.Now, in.ID)
 	own := ok && c.UserID == v.Caller.ID && v.InOrg(op.Credential(c.ID))
-	if !own && v.Caller.HoldsAny(managesAll...) {
+	if own || oversees(v, in.ID) {
+		return &op.Decision{Allowed: true, Visible: true}
+	}
+
+	if v.Caller.HoldsAny(managesAll...) {
 		return nil
 	}
-	return &op.Decision{Allowed: own, Visible: own}
+
+	return &op.Decision{}
 }
 
 var example = Agent{

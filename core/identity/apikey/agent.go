@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/keyscope"
 	"github.com/weir-store/weir/core/op"
@@ -66,6 +67,7 @@ func AddOfAgent(tx *op.Tx, agent *identity.Principal, k AgentKey) (*Credential, 
 		ID: agent.ID.WithPrefix(urn.PrefixKey), PrincipalID: agent.ID, UserID: agent.UserID, Name: agent.DisplayName,
 		CreatedAt: tx.Time(), CreatedBy: tx.Caller.ID, ExpiresAt: limitExpiry(tx, agent.UserID, k.ExpiresAt),
 		Scopes: sortScopes(k.Scopes), CreatorScopes: r.Scopes, Host: r.HostID, OrgID: k.OrgID, Client: k.Client,
+		Indexed: feature.AgentPolicies.Enabled(tx),
 	}
 	if k.Digest != "" {
 		var f *fault.Fault

@@ -55,6 +55,8 @@ type Credential struct {
 	CreatorScopes []keyscope.Scope `cbor:"20,keyasint,omitempty" json:"creator_scopes,omitempty" doc:"for the key of an agent, the permission scopes of the key that created it"`
 	// Client is the fingerprint of the OAuth client of an agent, from feature level 12.
 	Client string `cbor:"21,keyasint,omitempty" json:"-"`
+	// Indexed is set for the key of an agent from feature.AgentPolicies on. Earlier ones are not in agentsByOrg.
+	Indexed bool `cbor:"22,keyasint,omitempty" json:"-"`
 }
 
 // The statuses of a key.
@@ -103,7 +105,7 @@ var credentials = state.NewTable(state.Spec[Credential]{
 	Space:      key.Credential,
 	Key:        func(c *Credential) key.Key { return state.Key(key.Credential, c.ID) },
 	References: func(c *Credential, to func(key.Key)) { to(state.Key(key.Principal, string(c.PrincipalID))) },
-	Indexes:    []*state.Index[Credential]{byPrincipal, agentsByUser, agentsByExpiry},
+	Indexes:    []*state.Index[Credential]{byPrincipal, agentsByUser, agentsByExpiry, agentsByOrg},
 })
 
 // Find returns a key by its id.

@@ -36,7 +36,8 @@ export default async function organization(screen) {
     }),
     facts(["ID", idText(id, { full: true })], ["Slug", o.slug], ["Your role", role && [role, nowMark()]], ["Owns the objects of members", o.owns_objects ? "yes" : "no"],
       ["Guests can create objects", o.guests_create === false ? "no" : "yes"],
-      ["Accepts personal objects", o.personal_objects === false ? "no" : "yes"], ["Created", ago(o.created_at)]),
+      ["Accepts personal objects", o.personal_objects === false ? "no" : "yes"], ["Agents can", o.agents ?? "write"],
+      ["Created", ago(o.created_at)]),
     tabs("Parts of the organization", {
       Members: () => (sees ? members(screen, rights, true) : empty("Guests do not see the members.")),
       Invitations: rights.has("invitation.list") && (() => region(signal, () => listing(screen, "invitation.list", { fixed: { id }, empty: "No user was invited yet." }))),
@@ -46,6 +47,9 @@ export default async function organization(screen) {
         tree(screen, screen.pages("scope.children", { id }), "There are no projects that you can see.")],
       Objects: rights.has("org.objects") && (() => [note("All objects that use the storage of the organization, without their content. A size includes all versions and files."),
         region(signal, () => objects(screen))]),
+      Agents: role === "owner" && (() => [note("The agents that are confined to the organization. Its setting for agents applies to all others too."),
+        region(signal, () => listing(screen, "agent.list", { fixed: { org_id: id, all: undefined }, columns: "name status user_id scopes last_used_at expires_at",
+          empty: "No agent is confined to the organization." }))]),
       Usage: rights.has("usage.get") && (() => region(signal, (s) => usage(screen, s))),
     }),
   ];
