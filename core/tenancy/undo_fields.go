@@ -29,6 +29,7 @@ func revertScopeFields(tx *op.Tx, id urn.ID, before, after state.View) error {
 	fieldundo.Value(&u, &next.RestrictsGuests, was.RestrictsGuests, set.RestrictsGuests)
 	fieldundo.Value(&u, &next.RefusesPersonal, was.RefusesPersonal, set.RefusesPersonal)
 	fieldundo.Value(&u, &next.ModelKey, was.ModelKey, set.ModelKey)
+	fieldundo.Value(&u, &next.Agents, was.Agents, set.Agents)
 
 	public := h.public()
 	fieldundo.Value(&u, &public, was.public(), set.public())
