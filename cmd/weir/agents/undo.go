@@ -2,6 +2,7 @@ package agents
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -14,6 +15,7 @@ import (
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/agent"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/temporal"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -22,16 +24,19 @@ import (
 func newUndo(target *remote.Target) *cobra.Command {
 	form := verbs.Form{
 		Name: "undo", Args: []string{"actor_id"}, Words: map[string]string{"actor_id": "name"},
-		Example: "weir agent undo assistant --since 2h --dry-run",
+		Example: "weir agent undo assistant --mode fields --since 2h --dry-run",
 		Printer: func(c *cobra.Command, raw op.JSON) error { return printOutcome(c, target.Output, raw) },
 	}.Command(temporal.Create.Operation, target)
 	form.Short = "Undo the changes of an agent, also after it has ended."
 	form.Long = form.Short + "\n\nThis includes its shares and scopes. Objects that others have changed since are kept and listed, " +
 		"and so is everything to which others have added a file, an object or a member. " +
+		"With --mode fields, only the agent's fields are reverted, so later changes of other fields stay. " +
 		"NAME is the name of one of your agents, or the ID of an agent."
+
 	flags := form.Flags()
 	flags.Lookup("since").Usage = "only changes from this time on, such as 2h (default: since the agent was created)"
-	undo.OfferFlags(form, "since", "until", "scope_id", "reason", "dry_run", "cursor")
+	undo.OfferFlags(form, "since", "until", "scope_id", "reason", "dry_run", "mode", "split", "cursor")
+
 	run := form.RunE
 	form.RunE = target.RunE(func(c *cobra.Command, args []string, runner op.Runner) error {
 		if len(args) == 0 {
@@ -91,6 +96,11 @@ func printOutcome(c *cobra.Command, format output.Format, raw op.JSON) error {
 	if err := op.Unmarshal(raw, &o); err != nil {
 		return fmt.Errorf("read the response: %w", err)
 	}
+
+	for _, f := range optional.Or(o.Findings, nil) { // the standard error has them
+		o.Warnings = slices.DeleteFunc(o.Warnings, func(text string) bool { return text == f.Warning() })
+	}
+
 	_, err := fmt.Fprint(c.OutOrStdout(), undo.Summary(o))
 	return err
 }

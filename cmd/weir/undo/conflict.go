@@ -12,19 +12,24 @@ import (
 
 // checkSteps returns an error if a rollback in several steps would stop at a later change of an entity. The dry run of a step lacks
 // the effects of the earlier ones, so other refusals are not certain, and neither are the ones for entities that another step restores.
-func (r *request) checkSteps() error {
+// In the mode fields, the dry run does not check the changes that depend on another step.
+func (r *request) checkSteps(byField bool) error {
 	restored := map[urn.ID]bool{}
 	for _, undone := range r.preview.Ranges {
 		restored[undone.TargetID] = true
 	}
 	certain := slices.DeleteFunc(r.conflicts(), func(why temporal.Reason) bool {
+		if byField {
+			return !strings.Contains(why.Detail, " later") && !strings.Contains(why.Detail, "outside of the scope")
+		}
+
 		isLater := strings.Contains(why.Detail, "was changed later") || verbs.IsLaterDeletion(why.Detail)
 		return restored[why.TargetID] || !isLater
 	})
 	if r.oneStep || len(certain) == 0 {
 		return nil
 	}
-	return conflict("nothing was undone", certain)
+	return r.conflict("nothing was undone", certain)
 }
 
 // conflicts returns the reasons of the preview that are conflicts, one for each entity.
@@ -41,20 +46,29 @@ func (r *request) conflicts() (reasons []temporal.Reason) {
 // explain returns the error of the rollback. A conflict names its entities, and no option that weir undo lacks.
 func (r *request) explain(err error) error {
 	f, ok := fault.Of(err)
+	if ok && f.Code == fault.RollbackDenied {
+		verbs.SuggestFields(f, r.fieldsHelp)
+	}
 	if !ok || f.Code != fault.RollbackConflict {
 		return err
 	}
 	if reasons := r.conflicts(); len(reasons) > 0 {
-		return conflict("the request cannot be undone as a whole", reasons)
+		return r.conflict("the request cannot be undone as a whole", reasons)
 	}
 	f.Detail = withoutAdvice(f.Detail)
+	verbs.SuggestFields(f, r.fieldsHelp)
+
 	return err
 }
 
-func conflict(result string, reasons []temporal.Reason) error {
+func (r *request) conflict(result string, reasons []temporal.Reason) error {
+	paths, _ := conflictingPaths(&r.preview)
 	f := fault.New(fault.RollbackConflict, "%s, because of %s", result, count(len(reasons), "conflict"))
 	for _, why := range reasons[:min(len(reasons), maxShown)] {
-		f = f.At(fault.Item{Parameter: string(why.TargetID), Code: why.Code, Detail: withoutAdvice(why.Detail)})
+		f = f.At(fault.Item{Parameter: string(why.TargetID), Code: why.Code, Detail: problemOf(why, paths)})
 	}
+
+	verbs.SuggestFields(f, r.fieldsHelp)
+
 	return f
 }

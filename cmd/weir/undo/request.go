@@ -35,6 +35,8 @@ type request struct {
 	// preview is the result of a dry run. oneStep reports that it needed one call.
 	preview temporal.Outcome
 	oneStep bool
+	// fieldsHelp reports that the mode fields undoes objects that the preview keeps.
+	fieldsHelp bool
 }
 
 // find returns the request that the caller has named, or else its last one.
@@ -62,7 +64,7 @@ func (u *undo) find(ctx context.Context) (*request, error) {
 		}
 		r, err := u.load(ctx, catalog, e.RequestID)
 		if err == nil {
-			err = r.checkOwn(me.ID, u.repeatedFlags())
+			err = r.checkOwn(me.ID, u.modeFlag()+u.repeatedFlags())
 		}
 		if err != nil || r.inEffect() {
 			return r, err
@@ -120,7 +122,11 @@ func isReversible(c *op.Catalog, e *audit.Entry) bool {
 }
 
 // inEffect reports whether a rollback would undo changes of the request, or fail at them.
-func (r *request) inEffect() bool { return len(r.preview.WouldRollback)+len(r.preview.WouldDeny) > 0 }
+func (r *request) inEffect() bool { return hasEffect(&r.preview) }
+
+func hasEffect(preview *temporal.Outcome) bool {
+	return len(preview.WouldRollback)+len(preview.WouldDeny) > 0
+}
 
 // checkOwn returns an error if the rollback would also undo a change of another principal. Callers choose the IDs of their requests, so
 // a principal that sees one in the audit trail can use it again. The suggested commands get the flags.
@@ -151,6 +157,7 @@ func (r *request) describe() string {
 	if len(r.changes) == 0 {
 		return text + "\n"
 	}
+
 	reasons := r.reasons()
 	rows := [][]string{{"OPERATION", "TYPE", "ID", "UNDO"}}
 	for _, e := range r.changes[:min(len(r.changes), maxShown)] {
@@ -164,8 +171,11 @@ func (r *request) describe() string {
 		}
 		rows = append(rows, []string{output.Clean(e.Operation), kind, output.Clean(string(e.TargetID)), output.Clean(undo)})
 	}
+
 	text += fmt.Sprintf(" at %s\n\n%s", output.Clean(r.changes[0].Timestamp), output.Columns(rows))
-	if more := int(r.preview.EntryCount) - maxShown; more > 0 {
+	if more := int(r.preview.EntryCount) - maxShown; more > 0 && r.preview.HasMore {
+		text += "and at least " + count(more, "more change") + "\n"
+	} else if more > 0 {
 		text += "and " + count(more, "more change") + "\n"
 	}
 	return text + "\n"

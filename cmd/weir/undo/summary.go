@@ -27,14 +27,36 @@ func Summary(o temporal.Outcome) string {
 		verb = "would be undone"
 	}
 	text := fmt.Sprintf("%s: %s, and %s\n", verb, count(len(objects), "object"), count(len(others), "other change"))
-	if rows := kept(o.Reasons); len(rows) > 0 {
+	text += cascadeLines(o.Cascades)
+
+	paths, warnings := conflictingPaths(&o)
+	if rows := kept(o.Reasons, paths); len(rows) > 0 {
 		text += fmt.Sprintf("kept: %d\n\n", len(rows)) + output.Columns(append([][]string{{"TYPE", "ID", "REASON"}}, rows...))
 	}
-	text += warningLines(o.Warnings)
+	text += warningLines(warnings)
 	if o.HasMore {
 		text += "to continue: --cursor " + output.Clean(o.NextCursor) + "\n"
 	}
 	return text
+}
+
+// cascadeLines names the first of the referrers that a deletion deletes too.
+func cascadeLines(ids []urn.ID) string {
+	if len(ids) == 0 {
+		return ""
+	}
+
+	var lines strings.Builder
+	fmt.Fprintf(&lines, "deleted by a cascade: %s\n", count(len(ids), "object"))
+	for _, id := range ids[:min(len(ids), maxShown)] {
+		fmt.Fprintf(&lines, "  %s\n", output.Clean(string(id)))
+	}
+
+	if len(ids) > maxShown {
+		fmt.Fprintf(&lines, "  and %d more, which -o json lists\n", len(ids)-maxShown)
+	}
+
+	return lines.String()
 }
 
 // warningLines returns a line for each warning. The steps of a rollback can repeat one.
@@ -47,14 +69,15 @@ func warningLines(warnings []string) string {
 }
 
 // kept returns a row for each entity whose changes stay.
-func kept(reasons []temporal.Reason) (rows [][]string) {
+func kept(reasons []temporal.Reason, paths map[urn.ID]string) (rows [][]string) {
 	seen := map[urn.ID]bool{"": true} // skipped entries have no target
 	for _, r := range reasons {
 		if seen[r.TargetID] {
 			continue
 		}
 		seen[r.TargetID] = true
-		rows = append(rows, []string{output.Clean(r.Entity), output.Clean(string(r.TargetID)), output.Clean(withoutAdvice(r.Detail))})
+		problem := output.Clean(problemOf(r, paths))
+		rows = append(rows, []string{output.Clean(r.Entity), output.Clean(string(r.TargetID)), problem})
 	}
 	return rows
 }

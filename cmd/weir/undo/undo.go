@@ -25,7 +25,8 @@ import (
 func Command(target *remote.Target) *cobra.Command {
 	var yes bool
 	c := verbs.Form{
-		Name: "undo", Example: "weir undo --dry-run\n  weir undo 01890a5d-0c1e-7000-a000-000000000007 --reason 'wrong folder'",
+		Name: "undo", Example: "weir undo --mode fields --dry-run\n" +
+			"  weir undo 01890a5d-0c1e-7000-a000-000000000007 --mode fields --reason 'wrong folder'",
 		Perform: func(c *cobra.Command, runner op.Runner, call *op.Call) error {
 			u := &undo{command: c, target: target, runner: runner, call: call, yes: yes}
 			return u.run()
@@ -36,11 +37,12 @@ func Command(target *remote.Target) *cobra.Command {
 	c.Long = c.Short + ", or the one that you name.\n\nAll changes of the request are undone, including shares and members. Your last request is the newest one whose " +
 		"changes are still in effect, so a second weir undo goes further back. Reads, logins, earlier undos and the requests of your agents " +
 		"do not count. If the last request cannot be undone, the command fails and changes nothing.\n\n" +
+		"With --mode fields, only the changed fields are reverted, so later changes of other fields stay.\n\n" +
 		"To repeat the changes, name the request of the undo. weir audit entries -o wide shows the IDs of requests."
 
 	target.Register(c)
 	flags := c.Flags()
-	OfferFlags(c, "request_id", "reason", "dry_run", "partial", "all_data")
+	OfferFlags(c, "request_id", "reason", "dry_run", "mode", "split", "partial", "all_data")
 	flags.Lookup("request-id").Usage = "same as the argument REQUEST_ID"
 	flags.BoolVarP(&yes, "yes", "y", false, "do not ask for confirmation")
 	c.Args = func(_ *cobra.Command, args []string) error {
@@ -72,6 +74,9 @@ func OfferFlags(c *cobra.Command, fields ...string) {
 		}
 	}
 }
+
+// maxRanges is the number of ranges that rollback.create accepts. One command can have changed more entities.
+const maxRanges = 500
 
 // undo is one run of the command.
 type undo struct {
@@ -112,12 +117,16 @@ func (u *undo) run() error {
 		return err
 	}
 
+	if r, err = u.advise(ctx, r); err != nil {
+		return err
+	}
+
 	if u.input["dry_run"] == true {
 		return u.target.Report(u.command, result{RequestID: r.id, Outcome: r.preview}, r.describe()+Summary(r.preview))
 	}
 
 	if u.input["partial"] != true {
-		if err := r.checkSteps(); err != nil {
+		if err := r.checkSteps(u.byField()); err != nil {
 			return err
 		}
 	}
@@ -126,7 +135,7 @@ func (u *undo) run() error {
 	}
 
 	input := u.inputFor(r.id)
-	if r.oneStep { // the call then fails if it would do anything else than the preview
+	if r.oneStep && len(r.preview.Ranges) <= maxRanges { // the call then fails if it differs from the preview
 		input["ranges"] = r.preview.Ranges
 	}
 
@@ -136,10 +145,11 @@ func (u *undo) run() error {
 		return r.explain(err)
 	}
 
+	r.correctAdvice(&out.Outcome)
 	text := Summary(out.Outcome)
 	if len(out.RolledBack) > 0 {
 		out.UndoRequestID = u.call.RequestID
-		text += "to repeat the changes: weir undo " + out.UndoRequestID + u.repeatedFlags() + "\n"
+		text += "to repeat the changes: weir undo " + out.UndoRequestID + " --mode fields" + u.repeatedFlags() + "\n"
 	}
 	return u.target.Report(u.command, out, text)
 }
@@ -181,7 +191,7 @@ func (u *undo) connectTrail() error {
 
 // confirm shows the request, and asks whether to undo it if a user has typed the command.
 func (u *undo) confirm(r *request) error {
-	asks := !u.yes && len(r.preview.WouldRollback)+len(r.preview.Warnings) > 0 && terminal.Typed(u.command)
+	asks := u.asks() && len(r.preview.WouldRollback)+len(r.preview.Warnings) > 0
 	switch {
 	case asks:
 		u.command.PrintErr(r.describe() + Summary(r.preview))
@@ -199,11 +209,17 @@ func (u *undo) preview(ctx context.Context, r *request) (err error) {
 	input["dry_run"] = true
 	call := *u.call
 	call.RequestID, call.IdempotencyKey = verbs.Random(), verbs.Random()
-	r.preview, err = rollBack(ctx, u.runner, call, input)
-	r.oneStep = !r.preview.HasMore
-	if err == nil && !r.oneStep {
-		r.preview, err = rollBack(ctx, u.allSteps(), call, input)
-	}
+
+	isWhole := u.needsWholePreview(r.id)
+	r.oneStep = true
+	steps := verbs.PreviewSteps(u.command, u.runner, func(step *temporal.Outcome) bool {
+		r.oneStep = false // only a step with a cursor is tested
+
+		return !isWhole && hasEffect(step)
+	})
+	r.preview, err = rollBack(ctx, steps, call, input)
+	r.oneStep = r.oneStep && !r.preview.HasMore
+
 	return err
 }
 

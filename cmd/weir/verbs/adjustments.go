@@ -32,7 +32,7 @@ var adjustments = map[string]func(*verb){
 	"object.list":         (*verb).showData,
 	"object.modify":       (*verb).refuseRepeats,
 	"org.members":         (*verb).hideEnded,
-	"rollback.create":     (*verb).shortenOutcome,
+	"rollback.create":     (*verb).adjustRollback,
 	"rule.create":         (*verb).targetFlags,
 	"schedule.apply":      (*verb).nameArgument,
 	"scope.members":       (*verb).nameFormerMembers,

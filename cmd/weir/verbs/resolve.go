@@ -97,16 +97,21 @@ func (r *resolver) text(ctx context.Context, f *op.Field, s *op.Shape, ids []str
 			place = line + ": " + f.Name
 		}
 	}
-	if s.Format == "time" || f.Hints.Past && duration.MatchString(text) {
+
+	if s.Format == "time" || (f.Hints.Past && (duration.MatchString(text) || timeOfDay.MatchString(text))) {
 		t, err := parseTime(text, countsBack(o, f), r.now)
 		if err != nil {
 			return "", &failure.UsageError{Key: place, Problem: err.Error()}
+		}
+		if t != text && timeOfDay.MatchString(text) { // the zone of a server or a container can be a surprise
+			r.verb.command.PrintErrf("note: %s %s is %s\n", place, text, t)
 		}
 		if t != text && place == flag && at == "/"+f.Name && !slices.Contains(r.retryFlags, flag+" "+t) {
 			r.retryFlags = append(r.retryFlags, flag+" "+t)
 		}
 		return t, nil
 	}
+
 	ref := names.Reference{Place: place, Text: text, Prefixes: ids, Free: len(f.Prefixes) == 0}
 	inBody := o.Kind == op.KindCommand && !f.Path && !f.Query
 	switch {

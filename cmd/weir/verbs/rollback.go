@@ -18,6 +18,37 @@ const (
 	shownEntries = 3
 )
 
+// adjustRollback adds the advice on the mode fields, and the short table.
+func (v *verb) adjustRollback() {
+	if v.perform == nil {
+		v.perform = v.rollBack
+	}
+
+	v.shortenOutcome()
+}
+
+// PreviewSteps is AllSteps for a rollback, but ends after the first step whose outcome is enough.
+func PreviewSteps(c *cobra.Command, runner op.Runner, enough func(*temporal.Outcome) bool) op.Runner {
+	steps, ok := AllSteps(c, temporal.Create.Operation, runner).(stepper)
+	if !ok {
+		return runner
+	}
+
+	steps.command = nil // a dry run has nothing to continue
+	steps.enough = onOutcome(enough)
+
+	return steps
+}
+
+// onOutcome returns a test of replies for a test of outcomes, which may be nil.
+func onOutcome(test func(*temporal.Outcome) bool) func(*op.Reply) bool {
+	return func(reply *op.Reply) bool {
+		var o temporal.Outcome
+
+		return test != nil && op.Unmarshal(reply.Output, &o) == nil && test(&o)
+	}
+}
+
 // shortenOutcome makes the conflicts of a large rollback easy to find. All denials, rights and warnings stay in the table.
 func (v *verb) shortenOutcome() {
 	v.shorten = func(c *cobra.Command, raw op.JSON) (op.JSON, error) {

@@ -14,6 +14,7 @@ import (
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/temporal"
 )
 
 // stepwise reports whether the operation is a command that changes many things in steps. Its input has
@@ -32,7 +33,7 @@ func (v *verb) steps(c *cobra.Command, runner op.Runner, call *op.Call) error {
 // AllSteps returns a runner that follows the cursor of a command in steps, unless the flag --all is off.
 func AllSteps(c *cobra.Command, o *op.Operation, runner op.Runner) op.Runner {
 	if c.Flags().Lookup("all").Value.String() != "false" {
-		return stepper{runner, o.Output, c}
+		return stepper{Runner: runner, output: o.Output, command: c}
 	}
 	return runner
 }
@@ -40,8 +41,11 @@ func AllSteps(c *cobra.Command, o *op.Operation, runner op.Runner) op.Runner {
 // stepper repeats a command with the cursor of its last output until it is complete.
 type stepper struct {
 	op.Runner
-	output  *op.Shape
+	output *op.Shape
+	// command prints how to continue after an error. It may be nil.
 	command *cobra.Command
+	// enough reports whether the steps end early after a reply. It may be nil.
+	enough func(*op.Reply) bool
 }
 
 // Run implements op.Runner. Each step has an idempotency key of its own, derived from the first, so
@@ -62,7 +66,7 @@ func (s stepper) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
 			return nil, fmt.Errorf("the response is not an object: %w", err)
 		}
 		results = append(results, result)
-		if !hasMore(reply) {
+		if !hasMore(reply) || (s.enough != nil && s.enough(reply)) {
 			reply.Output = s.combine(results)
 			return reply, nil
 		}
@@ -72,7 +76,11 @@ func (s stepper) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
 		}
 		next.IdempotencyKey = fmt.Sprintf("%s-%d", call.IdempotencyKey, len(results)+1)
 		if reply, err = s.Runner.Run(ctx, &next); err != nil {
-			s.command.PrintErrf("steps completed: %d; to continue, repeat the command%s\n", len(results), s.resumeFlags(call, input, err))
+			if s.command != nil {
+				flags := s.resumeFlags(call, input, err)
+				s.command.PrintErrf("steps completed: %d; to continue, repeat the command%s\n", len(results), flags)
+			}
+
 			return nil, err
 		}
 	}
@@ -84,6 +92,9 @@ func (s stepper) resumeFlags(call *op.Call, input map[string]json.RawMessage, er
 	var flags strings.Builder
 	if conflictAdvice(s.command, call, err) != "" {
 		flags.WriteString(" --partial")
+	}
+	if modeOf(call) == temporal.Fields && !s.command.Flags().Changed("mode") { // the user has accepted the offer
+		flags.WriteString(" --mode fields")
 	}
 	for _, name := range []string{"since", "until", "cursor"} {
 		if value, flag := input[name], s.command.Flags().Lookup(name); value != nil && (flag == nil || !flag.Hidden) {
@@ -107,6 +118,10 @@ func conflictAdvice(c *cobra.Command, call *op.Call, err error) string {
 	}
 
 	f, _ := fault.Of(err)
+	if slices.ContainsFunc(f.Items, func(item fault.Item) bool { return item.Code == wholeObjects }) {
+		return "Add --mode fields to undo only the changed fields, or --partial to keep what is in conflict."
+	}
+
 	isOther := func(item fault.Item) bool { return !IsLaterDeletion(item.Detail) }
 	if IsLaterDeletion(f.Detail) || (len(f.Items) > 0 && !slices.ContainsFunc(f.Items, isOther)) {
 		return "Add --partial to leave out the deleted and erased objects, and undo the rest."
@@ -131,6 +146,28 @@ func (s stepper) combine(results []map[string]json.RawMessage) op.JSON {
 	return op.JSON("{" + strings.Join(members, ",") + "}")
 }
 
+// repeatedLists are the lists in which several steps can have the same item.
+var repeatedLists = []string{"cascades", "findings", "warnings"}
+
+// distinctItems returns a JSON array with the first of all equal items.
+func distinctItems(list string) string {
+	var items []json.RawMessage
+	if json.Unmarshal([]byte(list), &items) != nil {
+		return list
+	}
+
+	var distinct []string
+	seen := map[string]bool{}
+	for _, item := range items {
+		if !seen[string(item)] {
+			seen[string(item)] = true
+			distinct = append(distinct, string(item))
+		}
+	}
+
+	return "[" + strings.Join(distinct, ",") + "]"
+}
+
 // combineMember joins lists, adds counts, and returns true only if all steps did. Other members come
 // from the last step. It returns "" if the member is absent.
 func combineMember(f *op.Field, results []map[string]json.RawMessage) string {
@@ -147,6 +184,10 @@ func combineMember(f *op.Field, results []map[string]json.RawMessage) string {
 			sum += n
 			value = strconv.Itoa(sum)
 		}
+	}
+
+	if len(items) > 0 && slices.Contains(repeatedLists, f.Name) {
+		return distinctItems("[" + strings.Join(items, ",") + "]")
 	}
 	if len(items) > 0 {
 		return "[" + strings.Join(items, ",") + "]"

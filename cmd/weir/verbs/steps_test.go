@@ -51,3 +51,33 @@ func TestLargeRollbackIsShortened(t *testing.T) {
 		}
 	}
 }
+
+func TestStepsListEachCascadeAndFindingOnce(t *testing.T) {
+	const rest = `"warnings":["w"],"findings":[{"code":"c","pointer":"","detail":"d","fix":"f"}]`
+	s := &verbsShell{replies: []string{
+		`{"cascades":["a","b"],"has_more":true,"next_cursor":"9-5",` + rest + `}`,
+		`{"has_more":true,"next_cursor":"9-3"}`,
+		`{"cascades":["b","c"],` + rest + `}`,
+	}}
+
+	out, err := s.run(t, "", "rollback", "create", "--request-id", "request-1", "--mode", "fields", "-o", "json")
+	if want := `"cascades":["a","b","c"],` + rest + "}\n"; err != nil || !strings.HasSuffix(out, want) {
+		t.Errorf("three steps printed %s, %v; want %s", out, err, want)
+	}
+}
+
+func TestRollbackNamesTheModeFieldsAfterADryRun(t *testing.T) {
+	const kept = `{"denied":["e"],"reasons":[{"code":"rollback-conflict","entity":"object","target_id":"o"}],` +
+		`"findings":[{"code":"whole-objects","pointer":"/mode","detail":"d","fix":"use the mode fields"}]}`
+	for target, want := range map[string]bool{"o": true, "other": false} {
+		s := &verbsShell{replies: []string{kept, `{"ranges":[{"target_id":"` + target + `"}]}`}}
+		out, err := s.run(t, "", "rollback", "create", "--request-id", "request-1", "--partial", "-o", "json")
+		if err != nil || strings.Contains(out, "mode fields") != want {
+			t.Errorf("the mode undoes %s, and the command printed %s, %v; want a suggestion: %t", target, out, err, want)
+		}
+
+		if input := string(s.calls[1].Input); !strings.Contains(input, `"dry_run":true,"mode":"fields"`) {
+			t.Errorf("the second call has %s, want a dry run in the mode fields", input)
+		}
+	}
+}

@@ -7,6 +7,7 @@ import (
 
 func TestParseTime(t *testing.T) {
 	now := time.Date(2026, 3, 1, 12, 0, 0, 500, time.UTC)
+
 	for _, row := range []struct {
 		text       string
 		past       bool
@@ -22,6 +23,13 @@ func TestParseTime(t *testing.T) {
 		{"2026-01-31 12:00:07 +0530", true, "2026-01-31T12:00:07+05:30", ""},
 		{"2026-01-31 12:00 UTC", true, "2026-01-31T12:00:00Z", ""},
 		{"2026-01-31 12:00", true, "", "has no time zone; write 2026-01-31T12:00:00Z for UTC, or add an offset such as +01:00"},
+		{"10:00", true, "2026-03-01T10:00:00Z", ""},
+		{"9:05:30 UTC", true, "2026-03-01T09:05:30Z", ""},
+		{"00:30+13", true, "2026-03-02T00:30:00+13:00", ""},
+		{"18:00", false, "2026-03-01T18:00:00Z", ""},
+		{"18:00", true, "", "is still to come today, where it is 12:00Z; for yesterday, write 2026-02-28T18:00:00Z"},
+		{"10:00", false, "", "is over for today, where it is 12:00Z; for tomorrow, write 2026-03-02T10:00:00Z"},
+		{"25:00", true, "", "is not a time of day; write one from 00:00 to 23:59"},
 		{"-1h", true, "", "must not have a sign; write 1h for one hour ago"},
 		{"-1h", false, "", "must not have a sign; write 1h for one hour from now"},
 		{"2026-01-31", true, "", "has no time of day; write 2026-01-31T00:00:00Z for midnight in UTC"},
