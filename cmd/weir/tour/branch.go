@@ -23,6 +23,7 @@ func review(ctx context.Context, t *tour) error {
 	if err != nil {
 		return err
 	}
+
 	bookkeeper := t.as(created.Token)
 	if _, err := objects.Patch.Call(ctx, bookkeeper, objects.PatchInput{ID: t.rent, Patch: paid}); err != nil {
 		return fmt.Errorf("the agent proposes: %w", err)
@@ -34,13 +35,16 @@ func review(ctx context.Context, t *tour) error {
 	if err := t.expectOpen(ctx, "Alice's query", alice, "rent", "laptop"); err != nil {
 		return err
 	}
+
 	if err := t.mergeRent(ctx, created.EnvironmentID); err != nil {
 		return err
 	}
 	if err := t.expectOpen(ctx, "Alice merges it; Alice's query", alice, "laptop"); err != nil {
 		return err
 	}
-	if _, err := temporal.Create.Call(ctx, alice, temporal.CreateInput{RequestID: mergeRequest}); err != nil {
+
+	undoMerge := temporal.CreateInput{RequestID: mergeRequest, Mode: temporal.Fields}
+	if _, err := temporal.Create.Call(ctx, alice, undoMerge); err != nil {
 		return fmt.Errorf("alice rolls back the merge: %w", err)
 	}
 	return t.expectOpen(ctx, "one rollback undoes the merge; Alice's query", alice, "rent", "laptop")

@@ -167,11 +167,20 @@ func undo(ctx context.Context, t *tour) error {
 	if err := t.expectOpen(ctx, "Alice's query", alice); err != nil {
 		return err
 	}
-	outcome, err := temporal.Create.Call(ctx, alice, temporal.CreateInput{ActorID: created.ID, Since: created.CreatedAt})
+	if err := t.addNote(ctx); err != nil {
+		return err
+	}
+
+	byField := temporal.CreateInput{ActorID: created.ID, Since: created.CreatedAt, Mode: temporal.Fields}
+	outcome, err := temporal.Create.Call(ctx, alice, byField)
 	if err != nil {
 		return fmt.Errorf("alice rolls back: %w", err)
 	}
 	t.report("Alice rolls back the agent's %d changes", len(outcome.RolledBack))
+	if err := t.expectNote(ctx); err != nil {
+		return err
+	}
+
 	return t.expectOpen(ctx, "Alice's query", alice, "rent", "laptop")
 }
 
