@@ -110,10 +110,18 @@ func tools() []*tool {
 		}},
 		{name: "health_check", call: healthCheck, doc: "Check whether the node that answers is ready for requests."},
 		{
-			name: "undo", operation: rollback, writes: true, call: undo, only: []string{"request_id", "dry_run", "reason", "cursor"},
+			name: "undo", operation: rollback, writes: true, call: undo,
+			only:    []string{"request_id", "mode", "split", "dry_run", "reason", "cursor"},
 			summary: "Roll back one of your writes by the request_id that it returned, or all your changes since a time.",
-			doc:     "Objects that were changed again later stay, and are listed in reasons.",
-			extra:   []*op.Field{{Name: "since", Shape: &op.Shape{Form: op.FormString, Format: "time"}, Doc: "roll back all your changes from this time on"}},
+			doc:     "Changes that conflict with later ones stay, and are listed in reasons.",
+			docs: map[string]string{
+				"mode":  "use fields, which keeps later changes of other fields",
+				"split": "with fields, allow to undo a part of a batch",
+			},
+			extra: []*op.Field{{
+				Name: "since", Shape: &op.Shape{Form: op.FormString, Format: "time"},
+				Doc: "roll back all your changes from this time on",
+			}},
 		},
 		{name: "find_operations", call: findOperations, doc: "Find up to 10 operations for read_operation and write_operation, each with its input schema and an example.", extra: []*op.Field{
 			{Name: "query", Shape: &op.Shape{Form: op.FormString}, Required: true, Doc: "some words, such as: versions of an object"},

@@ -2,6 +2,8 @@ package mcp
 
 import (
 	"bytes"
+	"slices"
+	"strings"
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
@@ -23,6 +25,7 @@ func undo(r *request, in invocation) (object, error) {
 	}
 	in.input = in.input.With("partial", canon.Value{Kind: canon.Bool, Bool: true})
 	out, err := r.rollBack(in.tool.op, in)
+	r.checkAdvice(in, out, err)
 	delete(out, "ranges")
 	delete(out, "rollback_trace_ids")
 	return out, err
@@ -45,8 +48,10 @@ func (r *request) checkOwn(input canon.Value) error {
 	foreign := func(field string) error {
 		return refuse(fault.PermissionDenied, field, "only your own changes can be rolled back by MCP", fix)
 	}
+
 	self := string(r.caller.Actor())
 	cascade, _ := input.Get("cascade")
+	names := func(field string) bool { return strings.TrimSpace(textOf(input, field)) != "" }
 	switch {
 	case has(input, "target"):
 		return foreign("target")
@@ -56,7 +61,9 @@ func (r *request) checkOwn(input canon.Value) error {
 		return foreign("mode")
 	case has(input, "actor_id") && textOf(input, "actor_id") != self:
 		return foreign("actor_id")
-	case has(input, "entry_id"):
+	case has(input, "scope_id") && !slices.ContainsFunc([]string{"request_id", "actor_id", "entry_id"}, names):
+		return foreign("scope_id") // alone, it selects the changes of all principals
+	case has(input, "entry_id"): // the mode fields adds the rest of its command, which has the same caller
 		entry, err := r.query("audit.get_by_id", emptyObject.With("id", text(textOf(input, "entry_id"))))
 		if err == nil && !bytes.Equal(entry["actor_id"], encode(self)) {
 			return foreign("entry_id")
