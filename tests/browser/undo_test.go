@@ -84,6 +84,7 @@ func TestUndo(t *testing.T) {
 		"band": testUndoInBand, "own changes": testUndoOwnChanges, "agent": testUndoAgent, "review": testReviewClicks,
 		"rollback": testRollbackByOwner, "steps": testRollbackInSteps, "reused ID": testReusedRequestID,
 		"during a large request": testChangeDuringLargeRequest, "without the right": testNoUndoWithoutTheRight,
+		"by field": testUndoByField,
 	} {
 		t.Run(name, func(t *testing.T) { run(t, newPage(t, s), newCrew(t, s)) })
 	}
@@ -108,8 +109,37 @@ func testUndoInBand(t *testing.T, p *page, c crew) {
 	c.ann.patchObject(t, id, object{"status": "waiting"})
 	p.clickOn(".bands button", "Undo")
 	p.waitText("dialog", "Nothing can be undone")
-	p.waitText("dialog tbody", "Ticket 1\tThe object was changed later.")
+	p.waitText("dialog tbody", "Ticket 1\tChanged again later: /data/status")
 	c.ann.wantTickets(t, "data.status = 'waiting'", 1)
+}
+
+func testUndoByField(t *testing.T, p *page, c crew) {
+	t.Helper()
+	id := c.ann.openTickets(t, 1, c.scope)[0]
+	c.ann.patchObject(t, id, object{"status": "closed"})
+	c.ann.patchObject(t, id, object{"title": "Renamed"})
+	c.bob.patchObject(t, id, object{"note": "called"})
+	const list = `table[aria-label="Your changes"] `
+	p.signInWithKey(c.ann, "/")
+	p.clickOn(list+"tr:nth-child(2) button", "")
+	p.waitText("dialog", "changed Renamed")
+	p.waitText("dialog .line", "--mode fields")
+	p.clickOn("dialog button", "Undo")
+	p.waitText(list+"tr:nth-child(2)", "undone")
+	p.settle()
+	if p.has(list + "tr:first-child .tag") {
+		t.Error("the later change is marked as undone")
+	}
+	c.ann.wantTickets(t, "data.status = 'open' AND data.title = 'Renamed' AND data.note = 'called'", 1)
+
+	p.visit("/objects/" + id + "?tab=history")
+	p.clickOn("tbody tr:nth-child(3) .undo-cell button:last-child", "")
+	p.waitText("dialog ins", `"Ticket 1"`)
+	p.waitText("dialog", "later ones stay")
+	p.inspect("rollback-by-field")
+	p.resize(1300)
+	p.submit()
+	c.ann.wantTickets(t, "data.status = 'open' AND data.title = 'Ticket 1' AND data.note = 'called'", 1)
 }
 
 func testUndoOwnChanges(t *testing.T, p *page, c crew) {
@@ -130,8 +160,10 @@ func testUndoOwnChanges(t *testing.T, p *page, c crew) {
 
 	p.clickOn(list+"tr:nth-child(2) button", "")
 	p.waitText("dialog [aria-label=Kept]", "Ticket 2")
+	p.waitText("dialog", "Nothing can be undone")
 	p.inspect("undo-conflict")
 	p.resize(1300)
+	p.click("Allow to undo a part of a command")
 	p.click("Undo the rest")
 	p.waitText(".bands .warning", "Kept: 1 record")
 	p.waitText(list+"tr:nth-child(2)", "partly undone")

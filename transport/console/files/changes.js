@@ -152,19 +152,34 @@ export class Changes {
 const isListed = ({ entries }) => !entries.some((e) => /** @type {Row} */ (e.metadata)?.rolled_back_request_id);
 
 /**
- * Returns the rollback that has undone an entry, if any. Each undoes a range of entries, including the earlier rollbacks in it.
+ * Reports whether a rollback has undone an earlier entry about its target. It undoes a range of entries, including the
+ * rollbacks in it. In the mode fields, which gives it a group, it undoes only those that it has selected.
+ * @param {Entry} rollback
+ * @param {Entry} entry
+ */
+function covers({ metadata }, entry) {
+  const facts = /** @type {Row} */ (metadata) ?? {};
+  if (!(facts.from_sequence < entry.sequence)) return false;
+  if (!facts.rolled_back_group || facts.rolled_back_trace_id === entry.id) return true;
+
+  const { rolled_back_request_id: request, rolled_back_actor_id: actor, rolled_back_period: period } = facts;
+  if (request) return request === entry.request_id;
+  return actor ? actor === entry.actor_id : !!period;
+}
+
+/**
+ * Returns the rollback that has undone an entry and is in effect, if any.
  * @param {Entry} entry
  * @param {Entry[]} rollbacks newest first
  */
 function undoing(entry, rollbacks) {
-  let upto = Infinity;
+  /** @type {Entry[]} */
+  const inEffect = [];
   for (const rollback of rollbacks) {
-    const { target_id: target, sequence, metadata } = rollback;
-    const from = /** @type {Row} */ (metadata)?.from_sequence;
-    if (target !== entry.target_id || sequence > upto || from === undefined) continue;
-    if (sequence <= entry.sequence) break;
-    if (from < entry.sequence) return rollback;
-    upto = from;
+    if (rollback.sequence <= entry.sequence) break;
+    if (rollback.target_id !== entry.target_id || inEffect.some((later) => covers(later, rollback))) continue;
+    if (covers(rollback, entry)) return rollback;
+    inEffect.push(rollback);
   }
   return undefined;
 }

@@ -5,6 +5,28 @@ import { call, Problem, randomID } from "./api.js";
 /** @typedef {NonNullable<Outcome["reasons"]>[number]} Refusal */
 /** @typedef {(done: number) => void} Progress gets the number of changes so far */
 
+/** The number of ranges that rollback.create accepts. One command can have changed more records. */
+const maxRanges = 500;
+
+/**
+ * Returns the ranges with which a call does exactly what its dry run has shown; undefined if they are too many.
+ * @param {Outcome} dry
+ */
+export const rangesOf = ({ ranges }) => (ranges.length <= maxRanges ? ranges : undefined);
+
+/**
+ * Reports whether a cluster has refused the mode fields, as it does below feature level 13.
+ * @param {unknown} error
+ */
+export const lacksFields = (error) => error instanceof Problem && error.document.code === "validation-failed" &&
+  !!error.document.errors?.some((item) => item.pointer === "/mode");
+
+/**
+ * Reports whether a change stays only because its command is undone whole.
+ * @param {Refusal} reason
+ */
+export const needsSplit = ({ detail }) => detail.includes("use split");
+
 /** The sum of the outcomes of some steps. */
 export class Totals {
   /** @type {Set<string>} The IDs of the entries that are undone. */
@@ -19,15 +41,26 @@ export class Totals {
   rights = [];
   /** @type {Set<string>} */
   warnings = new Set();
+  /** @type {Set<string>} The referrers that a deletion deletes too. */
+  cascades = new Set();
+  /** @type {Map<string, string>} The paths with later changes, by object. */
+  conflicts = new Map();
 
   /** @param {Outcome} outcome */
   add(outcome) {
     for (const id of outcome.would_rollback ?? outcome.rolled_back ?? []) this.entries.add(id);
     for (const range of outcome.ranges) this.restored.set(range.target_id, range.entity);
     for (const text of outcome.warnings ?? []) this.warnings.add(text);
+    for (const id of outcome.cascades ?? []) this.cascades.add(id);
+    for (const { code, detail, fix } of outcome.findings ?? []) {
+      const [id, paths] = detail.split(" has later changes of ");
+      if (code === "field-conflict" && paths) this.conflicts.set(id, paths);
+      if (code === "field-conflict" || code === "whole-objects") this.warnings.delete(`${detail}; ${fix}`);
+    }
     for (const reason of outcome.reasons ?? []) {
+      const id = reason.target_id ?? reason.trace_id;
       if (reason.code === "skipped") this.skipped.push(reason);
-      else this.kept.set(reason.target_id ?? reason.trace_id, reason);
+      else if (!this.kept.has(id) || !needsSplit(reason)) this.kept.set(id, reason);
     }
     this.rights.push(...(outcome.rights ?? []));
   }
@@ -86,7 +119,7 @@ function totalsOf(plans) {
  * @param {AbortSignal | undefined} signal
  * @param {Progress} progress
  */
-async function planOf(selection, maxSteps, signal, progress) {
+async function planInMode(selection, maxSteps, signal, progress) {
   const whole = await dryRun({ ...selection, content_only: false }, maxSteps, signal, progress);
   const first = totalsOf([whole]);
   const refused = first.keptFor("rollback-denied").length;
@@ -100,6 +133,30 @@ async function planOf(selection, maxSteps, signal, progress) {
   if (whole.steps.length === 0) return content;
   const omitsNothing = second.skipped.length <= first.skipped.length;
   return omitsNothing && second.keptFor("rollback-denied").length < refused ? content : whole;
+}
+
+/**
+ * Plans in the mode fields, unless the selection has a mode. That is an ordinary write, which a new contract or a hook
+ * can refuse. The mode strict is then used if it undoes everything.
+ * @param {Input} selection
+ * @param {number} maxSteps
+ * @param {AbortSignal | undefined} signal
+ * @param {Progress} progress
+ */
+async function planOf(selection, maxSteps, signal, progress) {
+  const plan = (/** @type {Input} */ input) => planInMode(input, maxSteps, signal, progress);
+  if (selection.mode && selection.mode !== "fields") return plan(selection);
+
+  const strict = { ...selection, mode: undefined, split: undefined };
+  const byField = await plan({ ...selection, mode: "fields" })
+    .catch((error) => (lacksFields(error) ? undefined : Promise.reject(error)));
+  if (!byField) return plan(strict);
+
+  const { kept, needsSignIn } = totalsOf([byField]);
+  if (needsSignIn || [...kept.values()].every((reason) => reason.code === "rollback-conflict")) return byField;
+
+  const whole = await plan(strict).catch((error) => (error instanceof Problem ? undefined : Promise.reject(error)));
+  return whole && whole.steps.length > 0 && totalsOf([whole]).kept.size === 0 ? whole : byField;
 }
 
 /** One undo. Its calls share a request ID, so that one rollback repeats the changes. */
@@ -146,7 +203,7 @@ export class Reversal {
     return {
       ...input,
       partial: (kept.size > 0 && !needsSignIn) || undefined,
-      ranges: steps.length === 1 && !steps[0].has_more && !needsSignIn ? steps[0].ranges : undefined,
+      ranges: steps.length === 1 && !steps[0].has_more && !needsSignIn ? rangesOf(steps[0]) : undefined,
       cursor: this.#cursor,
     };
   }

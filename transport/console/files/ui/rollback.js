@@ -2,7 +2,7 @@
 import { call, describe, Problem, randomID } from "../api.js";
 import { selectionOf } from "../changes.js";
 import { recordLink, Titles } from "../names.js";
-import { Reversal } from "../reversal.js";
+import { lacksFields, needsSplit, rangesOf, Reversal, Totals } from "../reversal.js";
 import { param } from "../url.js";
 import { changed, openTask } from "./actions.js";
 import { difference } from "./difference.js";
@@ -17,9 +17,10 @@ import { count, sentence } from "./text.js";
 /**
  * Returns what a rollback changes in the target of its entry.
  * @param {Row} entry
+ * @param {unknown} mode
  * @param {AbortSignal} signal
  */
-async function changesOf({ entity, target_id: id, revision }, signal) {
+async function changesOf({ entity, target_id: id, revision }, mode, signal) {
   const read = async (/** @type {string} */ at) => {
     const { state, deleted } = await call("temporal.reconstruct", { entity, id }, { at, signal });
     const members = Object.entries(entity === "object" ? { ...state?.data } : state ?? {}).filter(([name]) => entity === "object" || !/^(version|updated_at)$/.test(name));
@@ -27,7 +28,47 @@ async function changesOf({ entity, target_id: id, revision }, signal) {
   };
   const [now, then] = await Promise.all([read(""), read(String(revision - 1))]).catch((error) => (error.status === 403 || error.status === 404 ? [] : Promise.reject(error)));
   if (!now) return empty("You cannot read the content that would be restored.");
+
+  const after = mode === "fields" && entity === "object" && then.exists && (await read(String(revision)));
+  if (after && JSON.stringify(after) !== JSON.stringify(now)) {
+    return [
+      difference(after.members, then.members, ["After the change", "Before it"]),
+      note("Only this change is reverted, and later ones stay. An added amount is subtracted from the current value."),
+    ];
+  }
+
   return [now.exists && !then.exists && h("p", { class: "band warning" }, "It did not exist before this change, so the rollback ends it."), difference(now.members, then.members, ["Now", "Afterward"])];
+}
+
+/** @param {Output<"rollback.create">} dry */
+function totalsOf(dry) {
+  const totals = new Totals();
+  totals.add(dry);
+  return totals;
+}
+
+/**
+ * Returns why a dry run rolls back nothing.
+ * @param {Output<"rollback.create">} dry
+ */
+async function obstacles(dry) {
+  const { problemText } = await import("./undo-dialog.js");
+  const totals = totalsOf(dry);
+  const texts = (dry.reasons ?? [])
+    .map((r) => (r.code === "rollback-conflict" ? problemText(r, totals) : sentence(r.detail)));
+  return [...new Set(texts)].slice(0, maxReasons).map((text) => warning(text));
+}
+
+/**
+ * Returns the dry run of a rollback or its refusal, and the input that the cluster has accepted.
+ * @param {Input} input
+ * @param {AbortSignal} signal
+ * @returns {Promise<{input: Input, dry: Problem | Output<"rollback.create">}>}
+ */
+async function dryRun(input, signal) {
+  const dry = await call("rollback.create", { ...input, dry_run: true }, { signal })
+    .catch((error) => (error instanceof Problem && error.status < 500 ? error : Promise.reject(error)));
+  return input.mode === "fields" && lacksFields(dry) ? dryRun({ ...input, mode: undefined }, signal) : { input, dry };
 }
 
 /** The reasons that a preview shows. */
@@ -37,14 +78,16 @@ const maxReasons = 20;
  * Returns what a rollback does besides restoring the target of its entry.
  * @param {Row} entry
  * @param {Output<"rollback.create">} dry
+ * @param {AbortSignal} signal
  */
-async function sideEffects(entry, { ranges, rights = [], reasons = [], warnings = [] }) {
-  const { rightsSection } = await import("./undo-dialog.js");
+async function sideEffects(entry, dry, signal) {
+  const { rightsSection, warningsOf } = await import("./undo-dialog.js");
+  const { ranges, rights = [], reasons = [] } = dry;
   const others = ranges.filter((r) => r.target_id !== entry.target_id);
   return [
     others.length > 0 && warning(`It also undoes the changes to ${count(others.length, "other record")}, and ends those that the request created: `,
       others.slice(0, 5).map((r) => [recordLink(r.target_id, r.entity), " "]), others.length > 5 && "…"),
-    warnings.map((text) => warning(sentence(text))),
+    warningsOf(totalsOf(dry), signal),
     rightsSection(rights),
     reasons.slice(0, maxReasons).map((r) => note(sentence(r.detail))),
   ];
@@ -54,7 +97,7 @@ async function sideEffects(entry, { ranges, rights = [], reasons = [], warnings 
  * Returns the undo of the request of an entry if a cascade does not cover it: that undoes only one call, and at most 500 records.
  * @param {Row} entry
  * @param {Problem | Output<"rollback.create">} cascade the result of its dry run
- * @param {string | undefined} mode
+ * @param {unknown} mode
  * @param {AbortSignal} signal
  * @returns {Promise<import("./undo.js").Undo | undefined>}
  */
@@ -91,6 +134,8 @@ const openRollback = (entry) => openTask("Roll back", async (dialog, signal) => 
   const overwrite = h("input", { type: "checkbox", "data-transient": true, onchange: renew });
   const cascade = h("input", { type: "checkbox", "data-transient": true, onchange: renew });
   const later = h("label", { class: "check", hidden: true }, overwrite, "Also undo the later changes");
+  const split = h("input", { type: "checkbox", "data-transient": true, onchange: renew });
+  const parts = h("label", { class: "check", hidden: true }, split, "Leave the other records of the same command");
   /** @type {HTMLInputElement} */
   const reason = h("input", { autocomplete: "off", oninput: () => showCommand() });
   const notice = h("div", { role: "alert" });
@@ -105,23 +150,26 @@ const openRollback = (entry) => openTask("Roll back", async (dialog, signal) => 
     previewed = undefined;
     showCommand();
     // content_only is never omitted, since the command line has another default than the API.
-    const input = {
-      entry_id: entry.id, content_only: entry.entity === "object", cascade: cascade.checked || undefined, mode: overwrite.checked ? "overwrite" : undefined,
-    };
-    const dry = await call("rollback.create", { ...input, dry_run: true }, { signal: s })
-      .catch((error) => (error instanceof Problem && error.status < 500 ? error : Promise.reject(error)));
+    const { input, dry } = await dryRun({
+      entry_id: entry.id, content_only: entry.entity === "object", cascade: cascade.checked || undefined,
+      mode: overwrite.checked ? "overwrite" : "fields", split: (split.checked && !overwrite.checked) || undefined,
+    }, s);
     confirm.hidden = true;
     const whole = cascade.checked && (await largerRequest(entry, dry, input.mode, s));
     if (whole) return inSteps(whole, dialog, signal);
     if (dry instanceof Problem) return warning(messageOf(dry));
     const { ranges, reasons = [], would_deny: denied = [] } = dry;
+    if (denied.length > 0 && input.mode === "fields") later.hidden = false; // overwrite ignores contracts
     if (reasons.some((r) => r.code === "rollback-conflict")) later.hidden = false;
+
+    const hasOthers = ranges.some((r) => r.target_id !== entry.target_id) || reasons.some(needsSplit);
+    if (hasOthers && input.mode === "fields" && !cascade.checked) parts.hidden = false;
     if (ranges.length === 0 || denied.length > 0) {
-      return reasons.length > 0 ? reasons.slice(0, maxReasons).map((r) => warning(sentence(r.detail))) : empty("There is nothing to roll back.");
+      return reasons.length > 0 ? obstacles(dry) : empty("There is nothing to roll back.");
     }
-    const content = await Promise.all([changesOf(entry, s), sideEffects(entry, dry)]);
+    const content = await Promise.all([changesOf(entry, input.mode, s), sideEffects(entry, dry, signal)]);
     s.throwIfAborted();
-    previewed = { input: { ...input, ranges }, key: randomID(), request: randomID() };
+    previewed = { input: { ...input, ranges: rangesOf(dry) }, key: randomID(), request: randomID() };
     showCommand();
     confirm.hidden = false;
     return content;
@@ -146,7 +194,7 @@ const openRollback = (entry) => openTask("Roll back", async (dialog, signal) => 
   await preview.loaded;
   return [
     h("p", {}, entrySentence(entry, new Titles(), signal), "."), notice, preview,
-    later, h("label", { class: "check" }, cascade, "Also undo the rest of the same request"), confirm, command,
+    later, parts, h("label", { class: "check" }, cascade, "Also undo the rest of the same request"), confirm, command,
   ];
 });
 

@@ -43,7 +43,8 @@ export const openAgentUndo = (agent, name) => openTask("Undo the agent's changes
     shown.hidden = message.textContent !== "";
   };
   return [
-    h("p", {}, "This undoes the writes and shares of ", h("strong", {}, h("bdi", {}, name)), ". Records that others have changed since are kept."),
+    h("p", {}, "This undoes the writes and shares of ", h("strong", {}, h("bdi", {}, name)),
+      ". All that others have changed since is kept."),
     agent.environment_id && note("Changes that were merged from its branch stay live. Their reviewer can undo the merge under Your changes on Home."),
     h("div", { class: "row", "data-transient": true }, field("Since", select(periods, "all", choose)), timeField),
     message,

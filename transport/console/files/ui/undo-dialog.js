@@ -1,7 +1,7 @@
 // The preview of an undo, its progress, and the report of what it has kept.
 import { describe, Problem } from "../api.js";
 import { principals, recordLink, Titles } from "../names.js";
-import { Reversal } from "../reversal.js";
+import { needsSplit, Reversal } from "../reversal.js";
 import { changed, openTask } from "./actions.js";
 import { button, fill, h, note, section } from "./dom.js";
 import { form, messageOf } from "./form.js";
@@ -47,17 +47,50 @@ export const rightsSection = (rights, limit = Infinity) => rights.length > 0 && 
 const withoutAdvice = ({ detail }) => sentence(detail.split("; ")[0]);
 
 /**
- * Returns the records whose changes stay. Conflicts come first, since an editor's other changes stay because of them.
+ * Returns why a change stays, with the paths of its conflict.
+ * @param {import("../reversal.js").Refusal} reason
+ * @param {Totals} totals
+ */
+export function problemText(reason, { conflicts }) {
+  const paths = reason.detail.includes("changed again later") && conflicts.get(reason.target_id ?? "");
+  return paths ? `Changed again later: ${paths}` : withoutAdvice(reason);
+}
+
+/**
+ * Returns the warnings of a preview, and the referrers that it deletes.
  * @param {Totals} totals
  * @param {AbortSignal} signal
  */
-function keptTable({ kept }, signal) {
+export function warningsOf({ warnings, cascades }, signal) {
+  const named = cascades.size > 0 &&
+    warning(`A cascade deletes ${count(cascades.size, "object")}: `, firstNames([...cascades], signal));
+  return [[...warnings].map((text) => warning(sentence(text))), named];
+}
+
+/**
+ * Returns the titles of the first of some objects.
+ * @param {string[]} ids
+ * @param {AbortSignal} signal
+ */
+function firstNames(ids, signal) {
   const titles = new Titles();
-  const rank = (/** @type {{code: string}} */ reason) => Number(reason.code !== "rollback-conflict");
-  const rows = [...kept.values()].sort((a, b) => rank(a) - rank(b)).map((reason) => {
+  const names = ids.slice(0, maxNamed).map((id, i) => [i > 0 && ", ", titles.text(id, signal)]);
+  return [names, ids.length > maxNamed && ` and ${number(ids.length - maxNamed)} more`];
+}
+
+/**
+ * Returns the records whose changes stay. Conflicts come first, since the rest of their commands stays because of them.
+ * @param {Totals} totals
+ * @param {AbortSignal} signal
+ */
+function keptTable(totals, signal) {
+  const titles = new Titles();
+  const rank = (/** @type {import("../reversal.js").Refusal} */ reason) =>
+    (needsSplit(reason) ? 2 : Number(reason.code !== "rollback-conflict"));
+  const rows = [...totals.kept.values()].sort((a, b) => rank(a) - rank(b)).map((reason) => {
     const { target_id: id = "", entity = "" } = reason;
     const name = () => (entity === "object" ? titles.text(id, signal) : [entityText(entity), " ", id && recordLink(id, entity)]);
-    return { id, name, reason: withoutAdvice(reason) };
+    return { id, name, reason: problemText(reason, totals) };
   });
   return reasonTable("Kept", rows, signal);
 }
@@ -68,10 +101,8 @@ function keptTable({ kept }, signal) {
  * @param {AbortSignal} signal
  */
 function restoredNames({ restored }, signal) {
-  const titles = new Titles();
   const ids = [...restored.keys()].filter((id) => restored.get(id) === "object");
-  const names = ids.slice(0, maxNamed).map((id, i) => [i > 0 && ", ", titles.text(id, signal)]);
-  return ids.length > 0 && note(names, ids.length > maxNamed && ` and ${number(ids.length - maxNamed)} more`);
+  return ids.length > 0 && note(firstNames(ids, signal));
 }
 
 /**
@@ -99,7 +130,7 @@ function effects(totals, others, signal) {
     h("p", {}, "This takes back the changes to ", h("strong", {}, restoredText(totals)), "."),
     restoredNames(totals, signal),
     others.map((id) => warning("It includes changes that ", principals.text(id), " has made with the same request ID.")),
-    [...totals.warnings].map((text) => warning(sentence(text))),
+    warningsOf(totals, signal),
     totals.kept.size > 0 && [warning(`The changes to ${count(totals.kept.size, "record")} cannot be undone, and stay.`), keptTable(totals, signal)],
     rights.length > maxNamed ? h("details", {}, h("summary", {}, `Changes to ${count(rights.length, "right")}`), rightsTable) : rightsTable,
   ];
@@ -168,6 +199,8 @@ function commandLines({ plans, expected }) {
 export function undoPreview(current, dialog, signal) {
   const notice = h("div", { role: "alert" });
   const checking = h("p", { class: "note", role: "status", hidden: true });
+  const split = h("input", { type: "checkbox", "data-transient": true, onchange: () => reload() });
+  const parts = h("label", { class: "check", hidden: true }, split, "Allow to undo a part of a command");
   /** @param {number} checked */
   const progress = (checked) => {
     checking.hidden = checked < 500;
@@ -183,7 +216,9 @@ export function undoPreview(current, dialog, signal) {
   /** @type {ReturnType<typeof region>} */
   const preview = region(signal, async (s) => {
     const undo = current();
-    const reversal = await Reversal.preview(undo.selections, { signal: s, progress });
+    const selections = undo.selections.map((selection) => (split.checked ? { ...selection, split: true } : selection));
+    const reversal = await Reversal.preview(selections, { signal: s, progress });
+    if ([...reversal.expected.kept.values()].some(needsSplit)) parts.hidden = false;
     const others = await otherActors(undo, reversal, s);
     checking.hidden = true;
     if (!reversal.isPossible) return obstacles(reversal.expected, signal);
@@ -197,7 +232,7 @@ export function undoPreview(current, dialog, signal) {
     fill(preview);
     return preview.reload();
   };
-  return { element: [notice, checking, preview], reload };
+  return { element: [notice, parts, checking, preview], reload };
 }
 
 /** @param {Undo} undo */

@@ -117,6 +117,7 @@ export function undoButton(requests, verb = "Undo") {
 export async function mayUndo(requests) {
   try {
     const reversal = await Reversal.preview(undoOf(requests).selections.slice(0, 1), { maxSteps: 1 });
+    if (reversal.isCut) return true; // the first step can be empty
     return reversal.isPossible || reversal.expected.keptFor("rollback-conflict").length > 0;
   } catch (error) {
     if (!(error instanceof Problem)) throw error;
