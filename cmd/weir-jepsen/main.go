@@ -149,6 +149,10 @@ func show(r *jepsen.Report, output string) error {
 	fmt.Printf("%-10s %10s %8s %8s %8s %8s  %s\n", "workload", "operations", "ok", "refused", "nothing", "unknown", "verdict")
 	for _, w := range r.Results {
 		fmt.Printf("%-10s %10d %8d %8d %8d %8d  %s\n", w.Name, w.Operations, w.OK, w.Refused, w.Nothing, w.Unknown, w.Verdict)
+		if w.Undos+w.Merges > 0 {
+			fmt.Println("  undos:", w.Undos, "merges:", w.Merges)
+		}
+
 		if w.Leases > 0 {
 			fmt.Println("  leases:", w.Leases)
 		}

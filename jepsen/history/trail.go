@@ -101,7 +101,7 @@ var mayChangeNothing = map[string]bool{
 	"scope.add_member": true, "scope.remove_member": true, "scope.project": true, "scope.unproject": true,
 	"membership.change_role": true, "share.revoke": true, "org.update": true, "key.revoke": true, "rule.bind": true, "rule.unbind": true,
 	"relationship.add": true, "relationship.remove": true, "queue.reserve": true, "job.extend": true, "job.ack": true, "environment.discard": true,
-	"file.delete": true, "plugin.activate": true, "plugin.suspend": true,
+	"file.delete": true, "plugin.activate": true, "plugin.suspend": true, "rollback.create": true,
 }
 
 // Traced returns a runner that gives commands the request IDs of their operations.

@@ -21,12 +21,16 @@ import (
 )
 
 // Bank transfers amounts between a few accounts, each by a batch of two calls of object.modify, while queries add the balances.
+// It also undoes transfers, and proposes some in branches.
 type Bank struct {
 	Recorded[model.BankCall, model.BankTotals]
 	// Clients is the number of clients; 6 if zero.
 	Clients  int
 	token    string
 	accounts []urn.ID
+	// hasUndos reports that the cluster has the mode fields.
+	hasUndos bool
+	undos    recentUndos
 }
 
 const (
@@ -63,7 +67,8 @@ func (w *Bank) Prepare(ctx context.Context, c *Cluster) (err error) {
 		}
 		w.accounts = append(w.accounts, o.ID)
 	}
-	return nil
+
+	return w.prepareUndos(ctx)
 }
 
 // Run implements Workload.
@@ -83,22 +88,40 @@ func (w *Bank) Run(ctx context.Context, seed uint64) {
 	group.Wait()
 }
 
-// turn makes one call.
+// turn makes a query, a transfer or an undo.
 func (w *Bank) turn(ctx context.Context, r *random.Rand, client int) history.Outcome {
 	node := w.Cluster.OnRandomNode(r, w.token)
 	if r.IntN(3) == 0 {
 		in := model.BankCall{Query: [...]string{sumQuery, plainList, balancesList}[r.IntN(3)]}
 		return w.Record(ctx, client, in, func(ctx context.Context) (model.BankTotals, error) { return queryTotals(ctx, node, in.Query) })
 	}
-	in := model.BankCall{From: r.IntN(model.BankAccounts), To: r.IntN(model.BankAccounts), Amount: 1 + r.Int64N(maxTransfer)}
+
+	switch n := r.IntN(6); {
+	case w.hasUndos && n == 0:
+		return w.undo(ctx, r, client, node)
+	case w.hasUndos && n == 1:
+		return w.merge(ctx, r, client, node)
+	}
+
+	in := randomTransfer(r)
 	call := w.transfer(in)
 	if r.IntN(2) == 0 { // with a key, a follower repeats the call after the leader has ended
 		call.IdempotencyKey = rand.Text()
 	}
 	return w.Record(ctx, client, in, func(ctx context.Context) (model.BankTotals, error) {
 		_, err := node.Run(ctx, call)
+		if err == nil {
+			w.undos.add(history.Command(ctx, call.Op), in)
+		}
+
 		return model.BankTotals{}, err
 	})
+}
+
+func randomTransfer(r *random.Rand) model.BankCall {
+	return model.BankCall{
+		From: r.IntN(model.BankAccounts), To: r.IntN(model.BankAccounts), Amount: 1 + r.Int64N(maxTransfer),
+	}
 }
 
 // transfer returns the batch for a transfer.
@@ -144,8 +167,9 @@ func balanceOf(o objects.Object) int64 { return amountOf(canon.Peek(o.Data, "bal
 // Judge implements Workload. With the audit trail, it also compares the final balances with the transfers.
 func (w *Bank) Judge(ctx context.Context, end *End) (Result, error) {
 	if end.Trail == nil || end.Broken {
-		return JudgeExact(w.Name(), end, w.History.Operations(), model.WrongTotals)
+		return w.judge(end)
 	}
+
 	var final []int64
 	for _, id := range w.accounts {
 		var o objects.Object
@@ -158,7 +182,25 @@ func (w *Bank) Judge(ctx context.Context, end *End) (Result, error) {
 		}
 		final = append(final, balanceOf(o))
 	}
-	return JudgeExact(w.Name(), end, w.History.Operations(), model.WrongTotals, func(ops []history.Operation[model.BankCall, model.BankTotals]) []string {
-		return model.WrongBalances(ops, final)
-	})
+
+	return w.judge(end, func(ops []bankOperation) []string { return model.WrongBalances(ops, final) })
+}
+
+type bankOperation = history.Operation[model.BankCall, model.BankTotals]
+
+// judge checks the history with the rules that need no further calls, and with some more.
+func (w *Bank) judge(end *End, rules ...func([]bankOperation) []string) (Result, error) {
+	ops := w.History.Operations()
+	r, err := JudgeExact(w.Name(), end, ops, append(rules, model.WrongTotals, model.WrongTransfers)...)
+	for _, o := range ops {
+		if o.Output.Undone {
+			r.Undos++
+		}
+
+		if o.Input.IsMerged && o.Outcome == history.OK {
+			r.Merges++
+		}
+	}
+
+	return r, err
 }

@@ -60,6 +60,9 @@ type Result struct {
 	Settled int `json:"settled"`
 	// Leases is the number of leases that the workers of a queue received.
 	Leases int `json:"leases,omitempty"`
+	// Undos and Merges are the numbers of transfers that a bank has undone, and merged from branches.
+	Undos  int `json:"undos,omitempty"`
+	Merges int `json:"merges,omitempty"`
 	// Wrong contains contradictions to the audit trail and violations of exact rules.
 	Wrong []string `json:"wrong,omitempty"`
 	// Timeline counts the operations in each second of the run.
