@@ -1,0 +1,330 @@
+package temporal_test
+
+import (
+	"maps"
+	"reflect"
+	"slices"
+
+	"github.com/weir-store/weir/core/urn"
+)
+
+// This file is the reference implementation of the mode fields. It shares no code with the store.
+
+const (
+	hiddenField = "secret"
+	// parentField has the ID of the object whose deletion cascades.
+	parentField = "ticket"
+)
+
+// refObject is a state of an object. Its values are of the types int, string and []string, and never change.
+type refObject struct {
+	isLive bool
+	data   map[string]any
+	// steps are all additions, insertions and removals so far.
+	steps []refStep
+}
+
+// refStep is the effect of add, insert or remove on a path.
+type refStep struct {
+	path          string
+	before, after any
+}
+
+// refChange is a change of an object: either of its hidden field, or of all the rest.
+type refChange struct {
+	id            urn.ID
+	isHidden      bool
+	before, after refObject
+	undoneBy      []*refChange
+}
+
+// refCommand has the changes that are undone together.
+type refCommand struct {
+	request string
+	changes []*refChange
+}
+
+// reference is the state of all objects, and the commands that have led to it.
+type reference struct {
+	objects  map[urn.ID]refObject
+	commands []*refCommand
+	// During an undo, start has the objects before it, and reverted the changes so far.
+	start    map[urn.ID]refObject
+	reverted map[*refChange]bool
+}
+
+func same(a, b any) bool { return reflect.DeepEqual(a, b) }
+
+// with returns the object with another value at a path; nil removes it.
+func (o refObject) with(path string, value any) refObject {
+	o.data = maps.Clone(o.data)
+	o.data[path] = value
+	if value == nil {
+		delete(o.data, path)
+	}
+
+	return o
+}
+
+// stepTo is like with, and records the step.
+func (o refObject) stepTo(path string, value any) refObject {
+	if !same(o.data[path], value) {
+		o.steps = append(slices.Clip(o.steps), refStep{path, o.data[path], value})
+	}
+
+	return o.with(path, value)
+}
+
+// moved applies the difference between two numbers or lists to a third.
+func moved(value, from, to any) any {
+	if n, isNumber := value.(int); isNumber || isInt(from) || isInt(to) {
+		a, _ := from.(int)
+		b, _ := to.(int)
+
+		return n + b - a
+	}
+
+	list, _ := value.([]string)
+	a, _ := from.([]string)
+	b, _ := to.([]string)
+
+	return inserted(removed(list, removed(a, b)), removed(b, a))
+}
+
+func isInt(value any) bool {
+	_, ok := value.(int)
+	return ok
+}
+
+func removed(list, values []string) []string {
+	return slices.DeleteFunc(append([]string{}, list...), func(s string) bool { return slices.Contains(values, s) })
+}
+
+func inserted(list, values []string) []string {
+	return append(append([]string{}, list...), removed(values, list)...)
+}
+
+// explains reports whether steps lead from one value of a path to another, apart from the order of a list.
+func explains(steps []refStep, path string, from, to any) bool {
+	for _, s := range steps {
+		switch {
+		case s.path != path:
+		case same(from, s.before):
+			from = s.after
+		default:
+			from = moved(from, s.before, s.after)
+		}
+	}
+
+	a, isList := from.([]string)
+	if b, ok := to.([]string); ok && isList {
+		return len(removed(a, b))+len(removed(b, a)) == 0
+	}
+
+	return same(from, to)
+}
+
+// paths returns the paths that a change has changed.
+func (c *refChange) paths() (paths []string) {
+	for _, path := range modelPaths {
+		if (path == hiddenField) == c.isHidden && !same(c.before.data[path], c.after.data[path]) {
+			paths = append(paths, path)
+		}
+	}
+
+	return paths
+}
+
+// revertPaths returns an object without the changes of c to its data, or false for a conflict.
+func (c *refChange) revertPaths(o refObject) (refObject, bool) {
+	for _, path := range c.paths() {
+		before, after, live := c.before.data[path], c.after.data[path], o.data[path]
+		own := c.after.steps[len(c.before.steps):]
+		first := slices.IndexFunc(own, func(s refStep) bool { return s.path == path })
+		isStep := first >= 0 && (own[first].before == nil) == (before == nil) && explains(own, path, before, after)
+
+		switch {
+		case isStep && same(live, after):
+			o = o.stepTo(path, before)
+		case isStep && explains(o.steps[len(c.after.steps):], path, after, live):
+			o = o.stepTo(path, moved(live, after, before))
+		case same(live, after):
+			o = o.with(path, before)
+		case !same(live, before) || isInt(live) || isStep:
+			return o, false
+		}
+	}
+
+	return o, true
+}
+
+// isInEffect reports whether each undo of a change has been undone.
+func (r *reference) isInEffect(c *refChange) bool {
+	return !r.reverted[c] && !slices.ContainsFunc(c.undoneBy, r.isInEffect)
+}
+
+// referrers returns the live objects that the deletion of an object cascades to.
+func (r *reference) referrers(id urn.ID) (ids []urn.ID) {
+	for _, other := range slices.Sorted(maps.Keys(r.objects)) {
+		if o := r.objects[other]; o.isLive && o.data[parentField] == string(id) {
+			ids = append(ids, other)
+		}
+	}
+
+	return ids
+}
+
+// isWrittenAfter reports whether a change of an object after a command is in effect.
+func (r *reference) isWrittenAfter(id urn.ID, command *refCommand) bool {
+	for _, later := range r.commands[slices.Index(r.commands, command)+1:] {
+		for _, c := range later.changes {
+			if c.id == id && !c.isHidden && r.isInEffect(c) {
+				return true
+			}
+		}
+	}
+
+	return false
+}
+
+// revert undoes one change, and returns false for a conflict.
+func (r *reference) revert(command *refCommand, c *refChange) bool {
+	o := r.objects[c.id]
+	ok := true
+
+	switch {
+	case c.before.isLive && c.after.isLive:
+		o, ok = c.revertPaths(o)
+		ok = ok && o.isLive
+	case c.before.isLive:
+		o.isLive = true
+		o, ok = c.revertPaths(o)
+	case c.after.isLive && !c.isHidden:
+		isWritten := func(id urn.ID) bool { return r.isWrittenAfter(id, command) }
+		endsReferrer := r.start[c.id].isLive && slices.ContainsFunc(r.referrers(c.id), isWritten)
+		ok = same(o.data, c.after.data) && !endsReferrer
+		o = refObject{data: c.before.data, steps: o.steps}
+		if c.before.data == nil { // the undo of a creation keeps the last content
+			o = refObject{data: r.start[c.id].data, steps: r.start[c.id].steps}
+		}
+	}
+
+	r.objects[c.id] = o
+
+	return ok
+}
+
+// isMoot reports whether the object of a change is deleted already, and the undo would end with its deletion.
+func (r *reference) isMoot(c *refChange, selected []*refCommand) bool {
+	if r.objects[c.id].isLive || !c.after.isLive {
+		return false
+	}
+
+	creates := func(other *refChange) bool { return other.id == c.id && other.before.data == nil }
+	hasCreation := func(command *refCommand) bool { return slices.ContainsFunc(command.changes, creates) }
+
+	return !c.before.isLive || slices.ContainsFunc(selected, hasCreation)
+}
+
+// undo reverts commands, newest first, each whole or not at all. It returns those with a conflict. Unless partial is
+// set, one conflict prevents all.
+func (r *reference) undo(request string, selected []*refCommand, isMasked, partial bool) (denied []*refCommand) {
+	start := maps.Clone(r.objects)
+	r.start = start
+	r.reverted = map[*refChange]bool{}
+	defer func() { r.reverted = nil }()
+
+	var groups [][]*refChange
+	for _, command := range slices.Backward(selected) {
+		objects, reverted := maps.Clone(r.objects), maps.Clone(r.reverted)
+		var group []*refChange
+		for _, c := range slices.Backward(command.changes) {
+			if !r.isInEffect(c) || r.isMoot(c, selected) {
+				continue
+			}
+
+			group = append(group, c)
+			r.reverted[c] = true
+			if (!c.isHidden || !isMasked) && !r.revert(command, c) {
+				r.objects, r.reverted, group = objects, reverted, nil
+				denied = append(denied, command)
+
+				break
+			}
+		}
+
+		groups = joined(groups, group)
+	}
+
+	if len(denied) > 0 && !partial {
+		r.objects = start
+		return denied
+	}
+
+	for _, group := range groups {
+		var ids []urn.ID
+		for _, c := range group {
+			ids = append(ids, c.id)
+		}
+
+		for _, undo := range r.record(request, start, ids).changes {
+			for _, c := range group {
+				if c.id == undo.id && c.isHidden == undo.isHidden {
+					c.undoneBy = append(c.undoneBy, undo)
+				}
+			}
+		}
+	}
+
+	return denied
+}
+
+// joined adds a group of changes to others, and unites those that have an object in common.
+func joined(groups [][]*refChange, group []*refChange) (all [][]*refChange) {
+	isInGroup := func(a *refChange) bool {
+		return slices.ContainsFunc(group, func(b *refChange) bool { return a.id == b.id })
+	}
+
+	for _, other := range groups {
+		if slices.ContainsFunc(other, isInGroup) {
+			group = append(group, other...)
+		} else {
+			all = append(all, other)
+		}
+	}
+
+	if len(group) == 0 {
+		return all
+	}
+
+	return append(all, group)
+}
+
+// record adds the command that has changed some objects since an earlier state. Its deletions cascade.
+func (r *reference) record(request string, start map[urn.ID]refObject, ids []urn.ID) *refCommand {
+	command := &refCommand{request: request}
+	add := func(id urn.ID, before refObject) {
+		for _, isHidden := range []bool{false, true} {
+			c := refChange{id: id, isHidden: isHidden, before: before, after: r.objects[id]}
+			command.changes = append(command.changes, &c)
+		}
+	}
+
+	slices.Sort(ids)
+	for _, id := range slices.Compact(ids) {
+		add(id, start[id])
+		if r.objects[id].isLive || !start[id].isLive {
+			continue
+		}
+
+		for _, referrer := range r.referrers(id) {
+			before := r.objects[referrer]
+			r.objects[referrer] = refObject{data: before.data, steps: before.steps}
+			add(referrer, before)
+		}
+	}
+
+	r.commands = append(r.commands, command)
+
+	return command
+}
