@@ -188,7 +188,7 @@ func requestsIn(commands []*refCommand) (ids []string) {
 	return ids
 }
 
-// compareWithPlan returns an error unless an undo has done what its dry run announced.
+// compareWithPlan returns an error unless an undo has the result of its dry run.
 func (m *undoModel) compareWithPlan(plan, out temporal.Outcome, err error, partial bool) error {
 	if len(plan.WouldDeny) > 0 && (!partial || !plan.Success) && err != nil {
 		if plan.Success || !fault.Is(err, fault.RollbackConflict) {
