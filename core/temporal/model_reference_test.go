@@ -138,7 +138,9 @@ func (c *refChange) paths() (paths []string) {
 // revertPaths returns an object without the changes of c to its data, or false for a conflict.
 func (c *refChange) revertPaths(o refObject) (refObject, bool) {
 	for _, path := range c.paths() {
-		before, after, live := c.before.data[path], c.after.data[path], o.data[path]
+		before := c.before.data[path]
+		after := c.after.data[path]
+		live := o.data[path]
 		own := c.after.steps[len(c.before.steps):]
 		first := slices.IndexFunc(own, func(s refStep) bool { return s.path == path })
 		isStep := first >= 0 && (own[first].before == nil) == (before == nil) && explains(own, path, before, after)
@@ -236,7 +238,8 @@ func (r *reference) undo(request string, selected []*refCommand, isMasked, parti
 
 	var groups [][]*refChange
 	for _, command := range slices.Backward(selected) {
-		objects, reverted := maps.Clone(r.objects), maps.Clone(r.reverted)
+		objects := maps.Clone(r.objects)
+		reverted := maps.Clone(r.reverted)
 		var group []*refChange
 		for _, c := range slices.Backward(command.changes) {
 			if !r.isInEffect(c) || r.isMoot(c, selected) {
@@ -246,7 +249,9 @@ func (r *reference) undo(request string, selected []*refCommand, isMasked, parti
 			group = append(group, c)
 			r.reverted[c] = true
 			if (!c.isHidden || !isMasked) && !r.revert(command, c) {
-				r.objects, r.reverted, group = objects, reverted, nil
+				r.objects = objects
+				r.reverted = reverted
+				group = nil
 				denied = append(denied, command)
 
 				break

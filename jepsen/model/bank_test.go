@@ -37,7 +37,8 @@ func bankUndo(outcome history.Outcome, undone bool) bankOperation {
 }
 
 func TestWrongTransfers(t *testing.T) {
-	undone, skipped := bankUndo(history.OK, true), bankUndo(history.OK, false)
+	undone := bankUndo(history.OK, true)
+	skipped := bankUndo(history.OK, false)
 	overdraft := bankUndo(history.Refused, false)
 	overdraft.Code = fault.ValidationFailed
 
