@@ -232,7 +232,7 @@ func (m *undoModel) live() []urn.ID {
 	return slices.DeleteFunc(slices.Clone(m.ids), func(id urn.ID) bool { return !m.ref.objects[id].isLive })
 }
 
-// compare returns an error unless all objects in the store equal those of the reference.
+// compare returns an error unless the store and the reference have equal objects.
 func (m *undoModel) compare() error {
 	for _, id := range m.ids {
 		o := testkit.Do(m.t, m.users[modelOwner], objects.Get.Call, objects.GetInput{ID: id, Include: "tombstoned"})

@@ -20,7 +20,7 @@ type BankCall struct {
 	From   int    `json:"from"`
 	To     int    `json:"to"`
 	Amount int64  `json:"amount,omitempty"`
-	// Undoes is the request of the transfer that the call undoes. From and To are then those of the reverse transfer.
+	// Undoes is the request of the transfer that the call undoes. From and To then describe the reverse transfer.
 	Undoes string `json:"undoes,omitempty"`
 	// IsMerged reports that the call merges a branch with the transfer.
 	IsMerged bool `json:"is_merged,omitempty"`
