@@ -176,7 +176,7 @@ var lacksWrite = fault.Reason("rollback-needs-write", "you cannot make the rever
 func (t target) refusalOfWrite(direct, released error) error {
 	d := decision(direct)
 	switch {
-	case fault.Is(released, fault.StepUpRequired):
+	case fault.Is(released, fault.StepUpRequired), fault.Is(released, fault.PermissionDenied):
 		return released
 	case d.Visible && (d.Frozen || d.DeniedBy != "" || d.Imported != nil), fault.Is(direct, fault.InsufficientScope):
 		return direct

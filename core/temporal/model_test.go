@@ -90,8 +90,6 @@ type undoModel struct {
 	// ids has the objects in the order of their creation.
 	ids      []urn.ID
 	requests []*modelRequest
-	// avoided has the commands that no undo selects.
-	avoided []*refCommand
 	// calls describes all calls so far, for the report of a difference.
 	calls []string
 	// distort changes the input of each undo in the store only.

@@ -79,7 +79,7 @@ func (m *undoModel) undo() error {
 		}
 	}
 
-	if slices.ContainsFunc(commands, m.isAvoided) || m.endsRevertedReferrer(commands) {
+	if m.endsRevertedReferrer(commands) {
 		return nil
 	}
 
@@ -115,7 +115,6 @@ func (m *undoModel) undo() error {
 	}
 
 	want = slices.Compact(want)
-	m.avoid(request)
 	m.calls = append(m.calls, m.short(fmt.Sprintf("\tof %q: undoes %q, skips %q, conflicts %q", requestsIn(commands),
 		m.requestsOf(plan.WouldRollback), m.requestsOf(plan.WouldSkip), m.requestsOf(plan.WouldDeny))))
 	if got := m.requestsOf(plan.WouldDeny); !slices.Equal(got, want) {
@@ -124,30 +123,6 @@ func (m *undoModel) undo() error {
 	}
 
 	return m.compareWithPlan(plan, out, err, in.Partial)
-}
-
-// avoid notes the changes that the store counts as undone after an undo, unlike the reference: the undos that followed
-// an undone change of the same object.
-func (m *undoModel) avoid(undo *modelRequest) {
-	var own []*refChange
-	for _, command := range m.ref.commands {
-		if command.request == undo.id {
-			own = append(own, command.changes...)
-		}
-	}
-
-	hasUndone := map[urn.ID]bool{}
-	for _, command := range m.ref.commands {
-		for _, c := range command.changes {
-			isUndone := slices.ContainsFunc(c.undoneBy, func(by *refChange) bool { return slices.Contains(own, by) })
-			isPassed := hasUndone[c.id] && !c.isHidden && !isUndone && command.request != undo.id
-			if isPassed && m.isUndo(command) {
-				m.avoided = append(m.avoided, command)
-			}
-
-			hasUndone[c.id] = hasUndone[c.id] || isUndone
-		}
-	}
 }
 
 // endsRevertedReferrer reports whether the undo of some commands deletes a restored object again, of whose referrers
@@ -171,8 +146,6 @@ func (m *undoModel) endsRevertedReferrer(selected []*refCommand) bool {
 
 	return false
 }
-
-func (m *undoModel) isAvoided(command *refCommand) bool { return slices.Contains(m.avoided, command) }
 
 func (m *undoModel) isUndo(command *refCommand) bool {
 	return slices.ContainsFunc(m.requests, func(r *modelRequest) bool {
