@@ -147,12 +147,6 @@ func (m *undoModel) endsRevertedReferrer(selected []*refCommand) bool {
 	return false
 }
 
-func (m *undoModel) isUndo(command *refCommand) bool {
-	return slices.ContainsFunc(m.requests, func(r *modelRequest) bool {
-		return r.id == command.request && r.undo.Mode != ""
-	})
-}
-
 func requestsIn(commands []*refCommand) (ids []string) {
 	for _, c := range commands {
 		ids = append(ids, c.request)

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -58,7 +59,7 @@ func (h *helpdesk) populate() *helpdesk {
 	}
 
 	ownerID, _ := user()
-	key := h.call(h.admin, "key.issue", `{"principal_id":%q,"name":"owner","scopes":["*"]}`, ownerID)
+	key := h.call(h.admin, "key.create", `{"id":%q,"name":"owner"}`, ownerID)
 	h.owner = h.admin.WithToken(key["token"].(string))
 	h.ownerToken = key["token"].(string)
 	h.org = urn.ID(h.call(h.owner, "org.create", `{"name":"Helpdesk"}`)["org"].(map[string]any)["id"].(string))
@@ -117,9 +118,9 @@ func (h *helpdesk) undo(what string, changes int, args ...string) {
 // expectCount ends the test unless a number of tickets match a filter.
 func (h *helpdesk) expectCount(filter string, want int) {
 	h.t.Helper()
-	got := testkit.Do(h.t, h.owner, objects.Count.Call, objects.CountInput{Type: "ticket", Filter: filter})
-	if int(got.Count) != want {
-		h.t.Fatalf("object.count with %s: got %d, want %d", filter, got.Count, want)
+	got := h.call(h.owner, "object.count", `{"type":"ticket","filter":%q}`, filter)["count"]
+	if fmt.Sprint(got) != strconv.Itoa(want) {
+		h.t.Fatalf("object.count with %s: got %v, want %d", filter, got, want)
 	}
 }
 
