@@ -56,6 +56,9 @@ func masksOf(v *op.View, h *Header) (masks []*redaction.Mask) {
 // IsMasked reports whether paths of the object are hidden from the caller.
 func (r *Revert) IsMasked() bool { return len(r.masks) > 0 }
 
+// IsDeleted reports whether the object is deleted before the undo.
+func (r *Revert) IsDeleted() bool { return r.header.Lifecycle != Active }
+
 // HidesOnly reports whether a mask, which may be nil, hides all paths that the revert leaves out.
 func (r *Revert) HidesOnly(mask *redaction.Mask) bool {
 	return !slices.ContainsFunc(r.masks, func(own *redaction.Mask) bool { return !mask.HidesAllOf(own) })

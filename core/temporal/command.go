@@ -113,6 +113,8 @@ type command struct {
 	isAhead bool
 	// isUnchecked reports that a dry run cannot examine the command.
 	isUnchecked bool
+	// hasReferrers reports that the plan also undoes deletions by its cascade, which must not return without it.
+	hasReferrers bool
 }
 
 // selectedChange is an entry with the entity that its rollback restores.

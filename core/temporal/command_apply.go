@@ -53,7 +53,7 @@ func (r *rollback) applyCommands() error {
 
 // failsAlone reports whether a refused command has no effect on the rest of the attempt.
 func (r *rollback) failsAlone(c *command) bool {
-	return !slices.ContainsFunc(c.changes, func(change selectedChange) bool {
+	return !c.hasReferrers && !slices.ContainsFunc(c.changes, func(change selectedChange) bool {
 		s := r.byID[change.target]
 		staysPartly := slices.ContainsFunc(s.commands, func(other *command) bool { return other.refusal == nil })
 

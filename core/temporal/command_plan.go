@@ -75,6 +75,7 @@ func (r *rollback) planCommands() error {
 	}
 
 	r.skipEnded()
+	r.addCascadedDeletions()
 	if err := r.planReverts(); err != nil {
 		return err
 	}

@@ -155,7 +155,7 @@ func (r *rollback) planReverts() error {
 
 		c.refusal = &refusal{t, f}
 		r.lessons.refused[c.key] = c.refusal
-		if c.undoesRollback() { // the plan has assumed that the changes before that rollback are in effect again
+		if c.undoesRollback() || c.hasReferrers { // the rest of the plan has assumed that the command is undone
 			err = errRepeat
 		}
 	}

@@ -88,3 +88,24 @@ func TestOwnerOfOrganizationRestoresACascade(t *testing.T) {
 	c.revert(w.Ann, ofRequest("drop"))
 	c.has(task, fmt.Sprintf(`{"of":%q}`, note))
 }
+
+func TestFieldsUndoesABatchThatChangesAReferrerAndDeletesItsTarget(t *testing.T) {
+	inBothStores(t, func(t *testing.T, c *colleagues) {
+		c.Call(c.Admin(), "contract.set",
+			`{"type":"task","schema":{},"references":[{"path":"data.of","type":"note","on_delete":"cascade"}]}`)
+		note := c.shared("note", `{}`)
+		task := c.shared("task", fmt.Sprintf(`{"of":%q}`, note))
+		batch := &op.Call{RequestID: "close", Items: []op.Item{
+			{Op: "object.patch", Input: fmt.Appendf(nil, `{"id":%q,"patch":{"done":true}}`, task)},
+			{Op: "object.delete", Input: fmt.Appendf(nil, `{"id":%q}`, note)},
+		}}
+		if _, err := c.ann.Run(t.Context(), batch); err != nil {
+			t.Fatal(err)
+		}
+
+		c.finishCascades()
+		c.revert(c.ann, ofRequest("close"))
+		c.has(note, `{}`)
+		c.has(task, fmt.Sprintf(`{"of":%q}`, note))
+	})
+}

@@ -54,6 +54,7 @@ func (r *rollback) applyRevert(s *step) error {
 		return err
 	}
 
+	r.noteSizeBefore(s.entries[len(s.entries)-1])
 	r.finish(s, &was, existed)
 
 	return nil

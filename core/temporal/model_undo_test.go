@@ -3,6 +3,7 @@ package temporal_test
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/state"
@@ -79,10 +80,6 @@ func (m *undoModel) undo() error {
 		}
 	}
 
-	if m.endsRevertedReferrer(commands) {
-		return nil
-	}
-
 	caller := pick(m, m.callers(commands, actors)...)
 	sent := in
 	m.distort(&sent)
@@ -98,6 +95,11 @@ func (m *undoModel) undo() error {
 
 	if err != nil {
 		return fmt.Errorf("the dry run of %s by %s: %w", encode(sent), caller, err)
+	}
+
+	// The reference would revert such a change twice. TestFieldsRevertsNoStepTwice covers the refusal.
+	if strings.Contains(string(encode(plan.Reasons)), "may have undone again") {
+		return nil
 	}
 
 	if err := m.compare(); err != nil {
@@ -123,28 +125,6 @@ func (m *undoModel) undo() error {
 	}
 
 	return m.compareWithPlan(plan, out, err, in.Partial)
-}
-
-// endsRevertedReferrer reports whether the undo of some commands deletes a restored object again, of whose referrers
-// one has a later change that does not stay. The store cannot undo such an undo whole, unlike the reference.
-func (m *undoModel) endsRevertedReferrer(selected []*refCommand) bool {
-	var restored []any
-	for _, command := range m.ref.commands {
-		isSelected := slices.Contains(selected, command)
-		for _, c := range command.changes {
-			if slices.Contains(restored, c.after.data[parentField]) && (isSelected || !m.ref.isInEffect(c)) {
-				return true
-			}
-		}
-
-		for _, c := range command.changes {
-			if isSelected && !c.before.isLive && c.before.data != nil && c.after.isLive {
-				restored = append(restored, string(c.id))
-			}
-		}
-	}
-
-	return false
 }
 
 func requestsIn(commands []*refCommand) (ids []string) {

@@ -242,7 +242,7 @@ func (p *commandPage) eachAbout(t target, before uint64, fn func(e *chain.Entry)
 
 // aheadOf returns the entries that are taken ahead with the newest entry about an entity.
 func (p *commandPage) aheadOf(t target, newest *chain.Entry) (ahead []*chain.Entry) {
-	if !p.isSingleUpdate(newest) || !p.mayHaveOlder(newest) {
+	if newest.Action != "update" || t.entity != objects.Past || !p.mayHaveOlder(newest) || !p.isSingleUpdate(newest) {
 		return nil
 	}
 

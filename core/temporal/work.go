@@ -2,6 +2,7 @@ package temporal
 
 import (
 	"github.com/weir-store/weir/core/audit"
+	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 )
@@ -32,6 +33,18 @@ func loadedSize(k *op.EntityState) uint64 {
 		return uint64(c.Size())
 	}
 	return 0
+}
+
+// noteSizeBefore saves the search of sizeAt for the revision before an entry, if that is the first one of its command.
+func (r *rollback) noteSizeBefore(e *chain.Entry) {
+	if _, known := r.sizes[e.Revision-1]; known {
+		return
+	}
+
+	state.Charge(r.tx, state.RecordWork)
+	if previous, ok := audit.EntryAt(r.tx, e.Sequence-1); ok && previous.Revision < e.Revision {
+		r.sizes[e.Revision-1] = previous.Sequence
+	}
 }
 
 // sizeAt is audit.SizeAt. The entries of one command share a search.
