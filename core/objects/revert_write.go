@@ -13,9 +13,7 @@ import (
 // checks of the call with the same effect. The caller checks the rights, and records the rollback.
 
 // Restores reports whether the revert needs Restore.
-func (r *Revert) Restores() bool {
-	return r.header.Lifecycle != Active && (!r.target.deleted || r.Updates())
-}
+func (r *Revert) Restores() bool { return r.IsDeleted() && !r.target.deleted }
 
 // Updates reports whether the revert needs Write. That does not depend on whether the data differ.
 func (r *Revert) Updates() bool {
@@ -31,9 +29,7 @@ func (r *Revert) Moves() bool {
 func (r *Revert) Withdraws() bool { return r.Moves() && r.header.HomeID == "" && r.target.home != "" }
 
 // Deletes reports whether the revert needs Delete.
-func (r *Revert) Deletes() bool {
-	return r.target.deleted && (r.header.Lifecycle == Active || r.Restores())
-}
+func (r *Revert) Deletes() bool { return !r.IsDeleted() && r.target.deleted }
 
 // change returns a change of the object in its current state.
 func (r *Revert) change(tx *op.Tx, path change.Path, effect change.Effect) *Mutation {
@@ -63,7 +59,7 @@ func (r *Revert) Restore(tx *op.Tx) error {
 func PrecedesWrite(_ *op.Tx, c *Mutation) bool { return c.precedesWrite }
 
 // Write stores the new data. With asWriter, they count as a patch of the caller. Otherwise they count as restored, as
-// for an owner of the organization, and only the schemas of the contracts apply to them.
+// for an owner of the organization or a deleted object, and only the schemas of the contracts apply to them.
 func (r *Revert) Write(tx *op.Tx, asWriter bool) (err error) {
 	c := r.change(tx, change.Undo, change.Update)
 	if r.hidesMore(tx, c.After) {

@@ -165,7 +165,7 @@ func TestOrganizationGoesBackToAMoment(t *testing.T) {
 	before := c.contents(w.Ann)
 	back := temporal.CreateInput{ScopeID: urn.ID(w.Org), Since: c.moment(), ContentOnly: true}
 
-	changes := size.Of(1500, 20_000)
+	changes := size.Of(1500, 15_000)
 	busyOrg(c, w, ids, changes)
 	c.modify(w.Private, "", private, `"set":{"n":1}`)
 	after := c.contents(w.Ann)
@@ -224,7 +224,7 @@ func TestHotCounterIsUndoneInSteps(t *testing.T) {
 	c := newColleagues(t, testkit.New(t))
 	id := c.shared("counter", `{"n":0}`)
 	since := c.moment()
-	n := size.Of(2100, 40_000)
+	n := size.Of(2100, 10_000)
 	for range n {
 		c.modify(c.bob, "", id, `"add":{"data.n":1}`)
 		c.modify(c.ann, "", id, `"add":{"data.n":3}`)

@@ -143,6 +143,15 @@ func (r *rollback) restoreObject(s *step) error {
 }
 
 func (r *rollback) updateObject(s *step) error {
+	// An object that stays deleted is not restored for the write, since its deletion would start a second cascade.
+	if s.revert.IsDeleted() && !s.revert.Restores() {
+		if err := r.requireWrite(s, objects.Restore.Operation, objects.RestoreInput{ID: s.id}); err != nil {
+			return err
+		}
+
+		return s.revert.Write(r.tx, false)
+	}
+
 	denied := op.Require(objects.Patch.Operation, r.view, objects.PatchInput{ID: s.id, AllData: r.in.AllData})
 	if denied == nil {
 		return s.revert.Write(r.tx, true)

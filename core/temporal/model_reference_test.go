@@ -190,7 +190,7 @@ func (r *reference) isWrittenAfter(id urn.ID, command *refCommand) bool {
 }
 
 // revert undoes one change, and returns false for a conflict.
-func (r *reference) revert(command *refCommand, c *refChange) bool {
+func (r *reference) revert(command *refCommand, c *refChange, selected []*refCommand) bool {
 	o := r.objects[c.id]
 	ok := true
 
@@ -203,7 +203,8 @@ func (r *reference) revert(command *refCommand, c *refChange) bool {
 		o, ok = c.revertPaths(o)
 	case c.after.isLive && !c.isHidden:
 		isWritten := func(id urn.ID) bool { return r.isWrittenAfter(id, command) }
-		endsReferrer := r.start[c.id].isLive && slices.ContainsFunc(r.referrers(c.id), isWritten)
+		ends := r.start[c.id].isLive && !r.returnsLater(c.id, selected[:slices.Index(selected, command)])
+		endsReferrer := ends && slices.ContainsFunc(r.referrers(c.id), isWritten)
 		ok = same(o.data, c.after.data) && !endsReferrer
 		o = refObject{data: c.before.data, steps: o.steps}
 		if c.before.data == nil { // the undo of a creation keeps the last content
@@ -214,6 +215,19 @@ func (r *reference) revert(command *refCommand, c *refChange) bool {
 	r.objects[c.id] = o
 
 	return ok
+}
+
+// returnsLater reports whether the undo of some older commands restores an object, so that it does not end.
+func (r *reference) returnsLater(id urn.ID, older []*refCommand) (returns bool) {
+	for _, command := range slices.Backward(older) {
+		for _, c := range command.changes {
+			if c.id == id && !c.isHidden && c.before.isLive != c.after.isLive && r.isInEffect(c) {
+				returns = c.before.isLive
+			}
+		}
+	}
+
+	return returns
 }
 
 // isMoot reports whether the object of a change is deleted already, and the undo would end with its deletion.
@@ -248,7 +262,7 @@ func (r *reference) undo(request string, selected []*refCommand, isMasked, parti
 
 			group = append(group, c)
 			r.reverted[c] = true
-			if (!c.isHidden || !isMasked) && !r.revert(command, c) {
+			if (!c.isHidden || !isMasked) && !r.revert(command, c, selected) {
 				r.objects = objects
 				r.reverted = reverted
 				group = nil

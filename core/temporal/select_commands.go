@@ -235,7 +235,7 @@ func (p *commandPage) eachAbout(t target, before uint64, fn func(e *chain.Entry)
 	f := p.filter()
 	f.TargetID = t.id
 	f.Entity = t.entity.Name
-	audit.Search(p.view, f, nil, before, true, func(e *chain.Entry) bool {
+	audit.Walk(p.view, f, before, true, func(e *chain.Entry) bool {
 		return e.TargetID != t.id || !p.matches(e) || fn(e)
 	})
 }
