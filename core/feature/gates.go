@@ -503,9 +503,6 @@ const (
 	// DraftUpdates lets a draft follow its original, keep its conditions, and be merged by a caller with hidden paths. At
 	// earlier levels, a draft keeps the version that it started from.
 	DraftUpdates Gate = 13
-	// EventEffects lets webhooks and notification rules select events by their effect. At earlier levels, they select
-	// only by type.
-	EventEffects Gate = 13
 	// FieldUndo adds the mode fields to rollbacks, and stores the steps of object.modify in its version. At earlier
 	// levels, a rollback restores whole objects.
 	FieldUndo Gate = 13

@@ -69,7 +69,11 @@ func (c *directCall) run(tx *op.Tx) ([]op.Record, error) {
 	own := op.NewTx(tx.Tx, tx.Caller, tx.Trace, 0)
 	own.Catalog = tx.Catalog
 	own.SetOperation(o.Name)
+	own.Basis = tx.Basis
+	own.Rehearsal = tx.Rehearsal
 	_, err := op.Execute(o, own, in)
+	tx.Basis = own.Basis
+	tx.Outdated = tx.Outdated || own.Outdated
 
 	return own.Records(), err
 }

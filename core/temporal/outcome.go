@@ -51,18 +51,7 @@ func (r *rollback) recordStep(s *step) *reversal {
 		facts = append(facts, fault.Member{Name: objects.FactParent, Value: string(o.ParentID)})
 	}
 
-	if r.in.RequestID != "" {
-		facts = append(facts, fault.Member{Name: FactRequest, Value: r.in.RequestID})
-	}
-
-	if r.in.ActorID != "" {
-		facts = append(facts, fault.Member{Name: factActor, Value: string(r.in.ActorID)})
-	}
-
-	if r.in.selectsScope() {
-		facts = append(facts, fault.Member{Name: factPeriod, Value: r.in.period()})
-	}
-
+	facts = append(facts, r.selectionFacts()...)
 	if s.after.OrgID != "" {
 		facts = append(facts, fault.Member{Name: "org_id", Value: string(s.after.OrgID)})
 	}
@@ -84,6 +73,23 @@ func (r *rollback) recordStep(s *step) *reversal {
 
 	reversals.Insert(r.tx.Tx, row)
 	return row
+}
+
+// selectionFacts returns the facts by which a repeated call omits an entry of this one.
+func (r *rollback) selectionFacts() (facts []fault.Member) {
+	if r.in.RequestID != "" {
+		facts = append(facts, fault.Member{Name: FactRequest, Value: r.in.RequestID})
+	}
+
+	if r.in.ActorID != "" {
+		facts = append(facts, fault.Member{Name: factActor, Value: string(r.in.ActorID)})
+	}
+
+	if r.in.selectsScope() {
+		facts = append(facts, fault.Member{Name: factPeriod, Value: r.in.period()})
+	}
+
+	return facts
 }
 
 // listEntries sets the entries of a row in the mode fields, if its range has others. An earlier rollback in that range

@@ -181,6 +181,11 @@ func (s *grantSearch) addMembership(m *tenancy.Membership) {
 		return
 	}
 
+	// The command would make the member active. Its other grants in an organization then fail, since they need a member.
+	if m.Effective(s.before, s.tx.Time()).Status == tenancy.StatusSuspended {
+		return
+	}
+
 	c := addMember(m, m.AssignedTerms())
 	s.add(tenancy.EntityMembership, m.ID, c, func(v state.View) bool {
 		row, ok := tenancy.FindMembership(v, m.ID)
@@ -243,17 +248,4 @@ func (r *rollback) regrant(s *step, g endedGrant) {
 		before.right = noRight
 		r.rights = append(r.rights, made.rightChanges(before, after)...)
 	}
-}
-
-// selectionFacts returns the facts by which a repeated call omits an entry of this one.
-func (r *rollback) selectionFacts() (facts []fault.Member) {
-	if r.in.RequestID != "" {
-		facts = append(facts, fault.Member{Name: FactRequest, Value: r.in.RequestID})
-	}
-
-	if r.in.ActorID != "" {
-		facts = append(facts, fault.Member{Name: factActor, Value: string(r.in.ActorID)})
-	}
-
-	return facts
 }

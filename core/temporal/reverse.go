@@ -139,7 +139,8 @@ func orgSettings(h *tenancy.Header) map[string]op.JSON {
 		OwnsObjects     bool   `json:"owns_objects"`
 		GuestsCreate    bool   `json:"guests_create"`
 		PersonalObjects bool   `json:"personal_objects"`
-	}{h.Name, h.Slug, h.OwnsObjects, !h.RestrictsGuests, !h.RefusesPersonal})
+		Agents          string `json:"agents"`
+	}{h.Name, h.Slug, h.OwnsObjects, !h.RestrictsGuests, !h.RefusesPersonal, cmp.Or(h.Agents, tenancy.AgentsWrite)})
 }
 
 // reverseMembership leaves the memberships of owners to the owners, although an admin can remove one from a scope.

@@ -391,3 +391,22 @@ func TestUndoNeedsTheScopesOfTheReverse(t *testing.T) {
 
 	p.refusesUndo("limited", "role", fault.RollbackDenied, "")
 }
+
+func TestUndoLiftsNoSuspension(t *testing.T) {
+	p := newAcme(t)
+	p.do(`ida principal.create {"kind":"service","org_id":"$org"} bot=id`)
+	p.do(`ida org.add_member {"id":"$org","usr_id":"$bot","role":"editor"} membership=id`)
+	p.do(`ida membership.suspend {"id":"$membership"}`)
+	p.change("archive", `ida principal.archive {"id":"$bot"}`)
+
+	p.mustUndo("ida", "archive", "")
+	p.answers(`ida scope.is_member {"id":"$org","principal_id":"$bot"}`, "true", false)
+}
+
+func TestAdminUndoesTheSettingAgents(t *testing.T) {
+	p := newAcme(t)
+	p.change("limit", `ida org.update {"id":"$org","agents":"read"}`)
+
+	p.mustUndo("ida", "limit", "")
+	p.answers(`ida org.get {"id":"$org"}`, `"read"`, false)
+}

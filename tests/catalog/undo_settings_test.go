@@ -85,8 +85,8 @@ func TestUndoByFieldKnowsEverySettingOfAScope(t *testing.T) {
 	p.look(func(v state.View) {
 		scopes, _ := p.Catalog.Entity(op.EntityScope)
 		k, _ := scopes.Load(v, urn.ID(p.names["org"]))
-		if got, want := reflect.TypeOf(k.Content).NumField(), 11; got != want {
-			t.Errorf("a scope has %d settings, want %d; add the new one to revertScopeFields", got, want)
+		if got, want := reflect.TypeOf(k.Content).NumField(), 12; got != want {
+			t.Errorf("a scope has %d settings, want %d; add the new one to revertScopeFields and orgSettings", got, want)
 		}
 	})
 }

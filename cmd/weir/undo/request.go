@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/weir-store/weir/client"
 	"github.com/weir-store/weir/cmd/weir/output"
@@ -15,6 +16,7 @@ import (
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/references"
+	"github.com/weir-store/weir/core/objects/unique"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/temporal"
 	"github.com/weir-store/weir/core/urn"
@@ -106,12 +108,19 @@ func (u *undo) load(ctx context.Context, c *op.Catalog, id string) (*request, er
 		r.changes = slices.DeleteFunc(r.changes, func(e audit.Entry) bool { return !slices.Contains(selected, e.ID) })
 	}
 
-	if r.inEffect() || len(r.changes) == 0 || slices.ContainsFunc(r.changes, func(e audit.Entry) bool { return isReversible(c, &e) }) {
+	// Only the mode fields undoes the deletion of a unique constraint. The search must not pass one that is in effect.
+	reasons := r.reasons()
+	canUndo := func(e audit.Entry) bool {
+		isSkipped := e.Operation == unique.Delete.Name && !strings.HasPrefix(reasons[string(e.ID)], temporal.RolledBackBy)
+
+		return isReversible(c, &e) && !isSkipped
+	}
+	if r.inEffect() || len(r.changes) == 0 || slices.ContainsFunc(r.changes, canUndo) {
 		return r, nil
 	}
 
 	newest := &r.changes[0]
-	why := cmp.Or(r.reasons()[string(newest.ID)], newest.Operation+" cannot be rolled back")
+	why := cmp.Or(reasons[string(newest.ID)], newest.Operation+" cannot be rolled back")
 	return nil, fault.New(fault.RollbackFailed, "the request %s cannot be undone: %s; to undo an earlier one, name its ID", id, why)
 }
 

@@ -149,7 +149,7 @@ func (u *undo) run() error {
 	text := Summary(out.Outcome)
 	if len(out.RolledBack) > 0 {
 		out.UndoRequestID = u.call.RequestID
-		text += "to repeat the changes: weir undo " + out.UndoRequestID + " --mode fields" + u.repeatedFlags() + "\n"
+		text += "to repeat the changes: weir undo " + out.UndoRequestID + u.modeFlag() + u.repeatedFlags() + "\n"
 	}
 	return u.target.Report(u.command, out, text)
 }
