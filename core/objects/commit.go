@@ -37,12 +37,10 @@ type Mutation struct {
 	reason op.Text
 	// edit is the encoded edit.Record of a written version, and may be empty.
 	edit op.Text
-	// computed reports that the data are the result of an undo by field, which the object may never have had.
-	computed bool
-	// precedesWrite reports that such data follow this restore.
+	// revert is set if the data are the result of an undo by field, which the object may never have had. precedesWrite
+	// reports that such data follow this restore.
+	revert        *Revert
 	precedesWrite bool
-	// revert is that undo, for the notes of a draft.
-	revert *Revert
 	// scope is the scope that a promotion shares the object into; it is only recorded.
 	scope urn.ID
 	// version is the new version and sealedReason the encrypted reason of a deletion, after seal.
@@ -72,7 +70,7 @@ func (c *Mutation) Effects() change.Effect { return c.Effect | c.also }
 
 // Written reports whether the caller has sent the content, or a patch of it. Otherwise the object has had it before.
 func (c *Mutation) Written() bool {
-	if c.computed {
+	if c.revert != nil {
 		return c.Path == change.Undo
 	}
 
@@ -80,7 +78,7 @@ func (c *Mutation) Written() bool {
 }
 
 // IsUncomputed is a Check.Unless for the changes that do not write the result of an undo by field.
-func IsUncomputed(_ *op.Tx, c *Mutation) bool { return !c.computed }
+func IsUncomputed(_ *op.Tx, c *Mutation) bool { return c.revert == nil }
 
 // rollsBack reports whether the change is a step of rollback.create, or of the restore of an environment.
 func (c *Mutation) rollsBack() bool {
@@ -146,7 +144,7 @@ func mustCommit(tx *op.Tx, c *Mutation) {
 // seal builds the new version, and encrypts the texts that are hidden.
 func (c *Mutation) seal(tx *op.Tx) (err error) {
 	switch {
-	case c.computed && c.from != nil:
+	case c.revert != nil && c.from != nil:
 		c.noteUpdate(tx)
 		c.version = c.from
 	case c.from != nil:

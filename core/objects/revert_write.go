@@ -66,7 +66,6 @@ func (r *Revert) Write(tx *op.Tx, asWriter bool) (err error) {
 		return tx.View().RequireUnredacted("update", c.After.ID)
 	}
 
-	c.computed = true
 	c.revert = r
 	c.After.Deletes = r.target.marked
 	if !asWriter {

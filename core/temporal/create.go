@@ -51,7 +51,7 @@ type CreateInput struct {
 	AllData     bool              `json:"all_data,omitempty" op:"schema=4,since=13" doc:"undo changes that were made with all_data, in the objects of any owner; requires the permission data.write"`
 }
 
-// Outcome lists audit entries by what happened to them. A dry run fills the lists with the prefix
+// Outcome lists audit entries by their result. A dry run fills the lists with the prefix
 // would.
 type Outcome struct {
 	Success          bool          `json:"success" doc:"whether the rollback succeeded, or would succeed"`

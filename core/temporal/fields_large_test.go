@@ -137,6 +137,7 @@ func busyOrg(c *colleagues, w *orgstore.Store, ids []any, changes int) {
 		as := []op.Runner{w.Ann, w.Bob}[i%2]
 		at := random.IntN(len(ids))
 		id := ids[at]
+
 		switch kind := random.IntN(20); {
 		case kind == 0:
 			const input = `{"type":"item","data":{"n":1},"scope_id":%q,"level":"write"}`
