@@ -415,6 +415,7 @@ var (
 var volatile = []string{
 	"access_token", "refresh_token", "device_token", "token", "lease_token", "secret", "key", "key_prefix",
 	"next_cursor", "revision", "sequence", "from_sequence", "to_sequence", "checksum", "objects_digest", "state",
+	"field_state",
 }
 
 func (a *actor) record(name string, answer any) {
