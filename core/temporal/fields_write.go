@@ -38,7 +38,7 @@ func (r *rollback) applyRevert(s *step) error {
 
 	var was op.EntityState
 	existed := false
-	if !s.keepsLater || s.revert.Withdraws() {
+	if (r.contentOnly && !s.keepsLater) || s.revert.Withdraws() { // otherwise the step keeps no owner
 		was, existed = s.outline(r.tx.Past(s.base))
 	}
 

@@ -99,7 +99,12 @@ func (r *rollback) listEntries(s *step, row *reversal) {
 		return
 	}
 
-	earlier, found := s.newest(r.tx, newestEntry)
+	var earlier *reversal
+	found := false
+	if back := r.lookback(s.target); back.some || !back.started { // saves the search for most entities
+		earlier, found = s.newest(r.tx, newestEntry)
+	}
+
 	if !s.keepsLater && (!found || earlier.Sequence <= row.From) {
 		return
 	}
