@@ -88,6 +88,8 @@ func (m *merge) perform(_ *cobra.Command, runner op.Runner, call *op.Call) error
 		return err
 	}
 
+	// Nodes of earlier releases lack the field, and their diffs have no scopes.
+	r.input.ProposedScopes = slices.ContainsFunc(changes, func(c *branch.Change) bool { return c.ScopeID != "" })
 	r.expect(changes, m.resolve)
 	steps := plan(changes, m.resolve)
 	splits := splitCommands(all, func(c *branch.Change) bool { return r.merged[c.ID] })

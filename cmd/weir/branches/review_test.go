@@ -109,6 +109,15 @@ func TestDiffShowsScopesAndReferrers(t *testing.T) {
 	r.undo(out)
 }
 
+func TestMergeConfirmsTheScopesThatItHasShown(t *testing.T) {
+	r := newReviewer(t)
+	scope := r.expect(0, "scope create --name Team -o name")
+	id := r.expect(0, `object create --type note --data {} --branch cleanup --scope-id Team -o name`)
+
+	r.expect(0, "environment merge cleanup --yes", "shared into "+scope, "done: 1 created")
+	r.expect(0, "scope projections Team -o json", id)
+}
+
 func TestMergeWarnsOnceOfASplitCommand(t *testing.T) {
 	r := newReviewer(t)
 	first := r.createMany(3)

@@ -1,6 +1,7 @@
 package branch
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/weir-store/weir/core/fault"
@@ -72,7 +73,20 @@ var (
 		"the public access of the object's scope has changed since the review; review it again")
 	publishedSince = fault.Reason("merge-agent-public-scope",
 		"an agent has named a scope that is now public; reject the object, or choose its scope with environment.promote")
+	scopeUnconfirmed = fault.Reason("merge-scope-unconfirmed",
+		"the merge would share the new object into the scope that its author has named; check its scope_id in "+
+			"environment.diff and set proposed_scopes, or merge with a newer command line, which shows the scope")
 )
+
+// confirms reports whether the caller knows that an object has named a scope. Clients of earlier releases do not show
+// it, and call the object private.
+func (in *MergeInput) confirms(d *objects.Destination) bool {
+	if in.ProposedScopes || in.KeepAuthors {
+		return true
+	}
+
+	return in.ScopeID == d.ScopeID && cmp.Or(in.Level, "read") == cmp.Or(d.Level, "read")
+}
 
 // planDestination sets step.destination for a new object.
 func (m *merger) planDestination(s *step) error {
@@ -88,6 +102,10 @@ func (m *merger) planDestination(s *step) error {
 
 	if d.ByAgent && tenancy.PublicOf(m.tx, d.ScopeID) != nil {
 		return fault.New(fault.PermissionDenied, "%s", publishedSince)
+	}
+
+	if d.ScopeID != "" && !m.in.confirms(d) {
+		return fault.New(fault.PreconditionFailed, "%s", scopeUnconfirmed)
 	}
 
 	if d.ScopeID != "" {

@@ -53,6 +53,8 @@ type MergeInput struct {
 
 	KeepAuthors bool      `json:"keep_authors,omitempty" op:"schema=2,since=13" doc:"each new object belongs to its proposed_by in environment.diff, who must be allowed to create and share it too"`
 	ReferrerIDs *[]urn.ID `json:"referrer_ids,omitempty" op:"max=5000,id=obj,schema=2,since=13" doc:"the referrers in environment.diff; with them, a deletion still merges after some of its referrers have gone"`
+
+	ProposedScopes bool `json:"proposed_scopes,omitempty" op:"schema=2,since=13" doc:"share each new object into its scope_id in environment.diff; keep_authors implies it, and without either such an object is refused"`
 }
 
 func (in *MergeInput) referrerIDs() []urn.ID { return optional.Or(in.ReferrerIDs, nil) }

@@ -103,7 +103,7 @@ class Merge {
     this.merged = new Set(proposals.filter((p) => p.resolve !== "original").map((p) => p.change.id));
   }
 
-  /** @param {Input} sharing scope_id, level and keep_authors */
+  /** @param {Input} sharing scope_id, level, proposed_scopes and keep_authors */
   #input(sharing) {
     const items = this.steps[0].map(({ change: { id, state }, resolve }) => ({ id, state, resolve: this.rejects ? "reject" : resolve || undefined }));
     const referrers = this.steps[0].flatMap((p) => p.change.referrers?.ids ?? []).slice(0, maxReferrers);
@@ -171,7 +171,11 @@ function newObjectFields(created, signal) {
   const keeps = h("input", { type: "checkbox", checked: true });
   const proposed = created.filter((p) => p.change.proposed_by).length;
   return {
-    read: () => ({ ...sharing?.read(), keep_authors: (proposed > 0 && keeps.checked) || undefined }),
+    read: () => ({
+      ...sharing?.read(),
+      proposed_scopes: named > 0 || undefined,
+      keep_authors: (proposed > 0 && keeps.checked) || undefined,
+    }),
     element: [
       named > 0 && note(`${count(named, "new object keeps its", "new objects keep their")} proposed scope.`),
       sharing?.element,
