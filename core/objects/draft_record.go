@@ -93,10 +93,11 @@ func (c *Mutation) recordWithNotes(tx *op.Tx, all draftVersions, reverted revert
 		r = &draftRequest{}
 	}
 
-	var tested, seen op.Text
+	var tested, seen, patch op.Text
 	if r.seen != nil {
 		patchWork.Charge(tx, r.seen.Size)
 		seen = r.seen.UnmaskedText(tx)
+		patch = *c.Patch // only a call that names its paths has a takeover
 	}
 
 	about := []string{"draft notes", strconv.FormatBool(r.names)}
@@ -117,7 +118,8 @@ func (c *Mutation) recordWithNotes(tx *op.Tx, all draftVersions, reverted revert
 	followed := all.followed.UnmaskedText(tx)
 	before := all.newest.UnmaskedText(tx)
 
-	from := append([]op.Text{followed, before, c.Content, all.notesText(tx), c.edit, tested, seen}, reverted.texts...)
+	from := []op.Text{followed, before, c.Content, all.notesText(tx), c.edit, tested, seen, patch}
+	from = append(from, reverted.texts...)
 
 	return Derive(about, func(texts [][]byte) ([]byte, error) {
 		record, err := edit.Decode(texts[4])
@@ -136,9 +138,13 @@ func (c *Mutation) recordWithNotes(tx *op.Tx, all draftVersions, reverted revert
 		}
 
 		w.updateStepped()
-		w.revertNotes(texts[7:], reverted.masks)
+		w.revertNotes(texts[8:], reverted.masks)
 		if r.names {
 			w.updateBase(texts[6])
+		}
+
+		if r.seen != nil {
+			w.keepCounted(parseContent(texts[6]), parseContent(texts[7]))
 		}
 
 		w.notes.Base = threeway.DeltaOf(w.followed, w.base)
@@ -212,6 +218,21 @@ func (w *draftWrite) updateBase(seenData []byte) {
 		}
 
 		return has
+	})
+}
+
+// keepCounted restores the base of each number that a patch sets to the value which the takeover has just brought. The
+// caller has seen another value, so both sides may have counted, and that is a conflict.
+func (w *draftWrite) keepCounted(seen, patch canon.Value) {
+	stepped := w.steppedNow()
+
+	w.base = threeway.Amend(w.base, seen, w.before, func(path []string, has *canon.Value) *canon.Value {
+		set := edit.At(patch, path)
+		if set == nil || set.Kind != canon.Number || stepped.has(path) || !threeway.Equal(set, edit.At(w.before, path)) {
+			return has
+		}
+
+		return edit.At(seen, path)
 	})
 }
 
