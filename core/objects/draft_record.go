@@ -209,9 +209,10 @@ func (w *draftWrite) updateBase(seenData []byte) {
 		switch {
 		case stepped.has(path):
 			return has
-		case threeway.Equal(has, edit.At(w.after, path)):
-			// The merge would take the earlier value of the base for no change, and drop the write.
-			return edit.At(w.followed, path)
+		case threeway.Equal(has, edit.At(w.after, path)) && !threeway.Equal(has, edit.At(w.followed, path)):
+			// The merge would take the earlier value of the base for no change, and drop the write. The caller has
+			// replaced the draft's value and not the original's, so the conflict stays.
+			return edit.At(w.before, path)
 		case !sameAt(path, seen, w.before) && !sameAt(path, seen, w.after):
 			// The caller relies on a value that the original has changed, so this is a conflict.
 			return edit.At(seen, path)

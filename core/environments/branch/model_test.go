@@ -89,8 +89,8 @@ func (t *ticket) patchDraft(patch fields) {
 			d.base = d.base.with(live)
 		}
 
-		if value, named := patch[name]; named && value == cmp.Or(d.base[name], "null") {
-			d.base = d.base.with(live)
+		if patch[name] == cmp.Or(d.base[name], "null") && d.base[name] != t.data[name] {
+			d.base = d.base.with(fields{name: cmp.Or(d.data[name], "null")})
 		}
 	}
 
