@@ -66,7 +66,7 @@ func (h *Header) CompareDraft(v *op.View, original *Header) (c Comparison, propo
 	c.Conflicts = []Conflict{}
 	c.Hidden = content.notes.testsHidden(mask)
 	if !c.Hidden {
-		c.Conditions = content.conditions(v, h, original)
+		c.Conditions = content.conditions(v, h, original, threeway.Draft)
 	}
 
 	if h.Deletes {

@@ -149,7 +149,8 @@ func (n *draftNotes) testsHidden(mask *redaction.Mask) bool {
 const maxTestedBytes = 2 << 20
 
 // conditions evaluates the conditions of a draft on its original. Those beyond a limit are one item without a filter.
-func (c *draftContent) conditions(v *op.View, draft, original *Header) (all []Condition) {
+// winner decides the conflicts of the changes that precede a condition.
+func (c *draftContent) conditions(v *op.View, draft, original *Header, winner threeway.Side) (all []Condition) {
 	var live canon.Value
 	if len(c.notes.Conditions) > 0 {
 		live = parseContent(c.live)
@@ -159,7 +160,7 @@ func (c *draftContent) conditions(v *op.View, draft, original *Header) (all []Co
 		op.TurnOf(v).Yield()
 		stored := &c.notes.Conditions[len(all)]
 		data := threeway.Pick(live, stored.Paths).Append(nil)
-		all = append(all, Condition{If: stored.Filter, Holds: stored.holds(v, original, data)})
+		all = append(all, Condition{If: stored.Filter, Holds: stored.holds(v, original, data, winner)})
 		read += len(data)
 	}
 
@@ -171,15 +172,18 @@ func (c *draftContent) conditions(v *op.View, draft, original *Header) (all []Co
 }
 
 // holds reports whether the data of an original match the condition, after the changes that the draft had before it.
-func (c *storedCondition) holds(v *op.View, original *Header, data []byte) bool {
+func (c *storedCondition) holds(v *op.View, original *Header, data []byte, winner threeway.Side) bool {
 	filter, f := search.ParseCondition(c.Filter, "/if")
 	if f != nil {
 		return false
 	}
 
 	if len(c.Base) > 0 {
-		m := mergeData(nil, c.Base, c.Draft, data, threeway.Draft)
-		m.applySteps(c.Stepped)
+		m := mergeData(nil, c.Base, c.Draft, data, winner)
+		if winner == threeway.Draft {
+			m.applySteps(c.Stepped)
+		}
+
 		data = m.result.Append(nil)
 	}
 
@@ -196,11 +200,20 @@ var conditionFails = fault.Reason("merge-condition",
 	"the object no longer matches the condition of a change in the draft; see environment.diff, and reject the draft "+
 		"or undo that change")
 
-// falseCondition is the answer for a draft with a condition that does not hold.
-const falseCondition = "false"
+var conditionOverruled = fault.Reason("merge-condition-overruled",
+	"the condition of a change in the draft is false with the values that resolve original keeps; "+
+		"choose another value of resolve, or reject the draft")
+
+// The answers for a draft with a condition that does not hold, and with one that needs the draft to win a conflict.
+const (
+	falseCondition     = "false"
+	overruledCondition = "overruled"
+)
+
+func isFalse(c Condition) bool { return !c.Holds }
 
 // checkConditions returns an error unless the caller can see all conditions of the draft, and they hold.
-func (m *Merge) checkConditions(tx *op.Tx, mask *redaction.Mask) error {
+func (m *Merge) checkConditions(tx *op.Tx, mask *redaction.Mask, resolve Resolution) error {
 	if !current(tx, m.draft).Proposed.Tests {
 		return nil
 	}
@@ -209,14 +222,26 @@ func (m *Merge) checkConditions(tx *op.Tx, mask *redaction.Mask) error {
 	live := current(tx, m.original)
 	elementsWork.Charge(tx, live.Size)
 	about := []string{"merge if", mask.Encode(), strconv.FormatUint(h.Version, 10), string(h.ID), string(h.OwnerID)}
+	if resolve == KeepOriginal {
+		about = append(about, "original")
+	}
+
 	answer, err := askAbout(tx, about, func(r *op.Rehearsal, texts [][]byte) ([]byte, error) {
 		content := draftContentOf(texts)
 		if content.notes.testsHidden(mask) {
 			return []byte(hiddenCondition), nil
 		}
 
-		if slices.ContainsFunc(content.conditions(r.View, m.draft, h), func(c Condition) bool { return !c.Holds }) {
+		if slices.ContainsFunc(content.conditions(r.View, m.draft, h, threeway.Draft), isFalse) {
 			return []byte(falseCondition), nil
+		}
+
+		if resolve != KeepOriginal {
+			return nil, nil
+		}
+
+		if slices.ContainsFunc(content.conditions(r.View, m.draft, h, threeway.Original), isFalse) {
+			return []byte(overruledCondition), nil
 		}
 
 		return nil, nil
@@ -227,6 +252,8 @@ func (m *Merge) checkConditions(tx *op.Tx, mask *redaction.Mask) error {
 		return HiddenChanges(m.draft.ID)
 	case falseCondition:
 		return fault.New(fault.PreconditionFailed, "%s", conditionFails)
+	case overruledCondition:
+		return fault.New(fault.PreconditionFailed, "%s", conditionOverruled)
 	}
 
 	return err

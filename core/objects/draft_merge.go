@@ -99,7 +99,7 @@ func (h *Header) PlanMerge(tx *op.Tx, original *Header, resolve Resolution) (*Me
 		return nil, HiddenChanges(h.ID)
 	}
 
-	if err := m.checkConditions(tx, mask); err != nil {
+	if err := m.checkConditions(tx, mask, resolve); err != nil {
 		return nil, err
 	}
 
