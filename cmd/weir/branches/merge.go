@@ -194,8 +194,8 @@ func (m *merge) review(r *run, changes []*branch.Change, steps int, splits []str
 
 	for _, warning := range splits {
 		c.PrintErrf("warning: %s (%s)\n", warning, branch.CodeSplit)
+		r.leftOut = append(r.leftOut, leftOutIn(warning))
 	}
-	r.warnedOfSplits = len(splits) > 0
 
 	switch {
 	case confirmed:

@@ -126,6 +126,17 @@ func TestMergeWarnsOnceOfASplitCommand(t *testing.T) {
 	testkit.EqualText(t, strings.Count(out, "command-split"), 1)
 }
 
+func TestMergeWarnsOfACommandThatLosesSomeFields(t *testing.T) {
+	r := newReviewer(t)
+	first := r.createMany(2)
+	id := r.create("", `{"checking":100,"savings":0}`)
+	r.patch(r.branch, id, `{"checking":70,"savings":30}`)
+	r.patch("", id, `{"checking":50}`)
+
+	out := r.expect(0, "environment merge cleanup --yes --resolve original --except "+first, "several fields of "+id)
+	testkit.EqualText(t, strings.Count(out, "command-split"), 2)
+}
+
 func TestStepsDoNotCountAsASplitCommand(t *testing.T) {
 	size.Long(t)
 	r := newReviewer(t)

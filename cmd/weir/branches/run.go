@@ -35,8 +35,8 @@ type run struct {
 	// merged has the objects whose whole change the steps take, and referrers the reviewed referrers of each deletion.
 	merged    map[urn.ID]bool
 	referrers map[urn.ID][]urn.ID
-	// warnedOfSplits is set if the review has reported the commands that the merge splits.
-	warnedOfSplits bool
+	// leftOut has the objects that the review has reported as the missing part of a command.
+	leftOut []urn.ID
 }
 
 // expect notes the changes that the steps will have. resolve is the value of the flag.
@@ -71,9 +71,17 @@ func (r *run) referrersOf(items []branch.Item) *[]urn.ID {
 
 // isBetweenSteps reports whether a finding is about a command whose other part is in another step.
 func (r *run) isBetweenSteps(f op.GuardFinding) bool {
-	ids := objectID.FindAllString(f.Detail, -1)
+	return f.Code == branch.CodeSplit && r.merged[leftOutIn(f.Detail)]
+}
 
-	return f.Code == branch.CodeSplit && len(ids) > 0 && r.merged[urn.ID(ids[len(ids)-1])]
+// leftOutIn returns the object whose change is left out, given the text about a split command.
+func leftOutIn(text string) urn.ID {
+	ids := objectID.FindAllString(text, -1)
+	if len(ids) == 0 {
+		return ""
+	}
+
+	return urn.ID(ids[len(ids)-1])
 }
 
 // warn prints the warnings of a call, and removes the findings that hold only for its step.
@@ -83,7 +91,7 @@ func (r *run) warn(reply op.Reply, merged *branch.Merged) {
 
 	var printed op.Examined
 	printed.SetFindings(slices.DeleteFunc(slices.Clone(found), func(f op.GuardFinding) bool {
-		return r.warnedOfSplits && f.Code == branch.CodeSplit
+		return f.Code == branch.CodeSplit && slices.Contains(r.leftOut, leftOutIn(f.Detail))
 	}))
 	reply.Output, _ = op.Marshal(printed) // it has only texts
 	verbs.Warn(r.command, &reply)

@@ -11,7 +11,8 @@ const CodeSplit = "command-split"
 
 // Split is a command of which a merge takes one change, and leaves out another.
 type Split struct {
-	// Index is the item that is merged, and LeftOut the object whose change is not.
+	// Index is the item that is merged, and LeftOut the object whose change is not. They are the same object if some
+	// of its fields lose a conflict.
 	Index   int
 	LeftOut urn.ID
 }
@@ -21,27 +22,22 @@ const maxSplits = 20
 
 // Splits returns the commands that a merge or its dry run takes only in part, as far as the caller can see them.
 func Splits(v *op.View, in MergeInput, out Merged) (splits []Split) {
-	home := objects.HomeOf(in.ID)
-	s := &splitter{trail: newTrail(v, home), taken: map[urn.ID]bool{}, seen: map[uint64]bool{}}
+	s := &splitter{
+		trail: newTrail(v, objects.HomeOf(in.ID)),
+		taken: map[urn.ID]bool{}, seen: map[uint64]bool{}, overruled: map[uint64]urn.ID{},
+	}
+
+	kept := make([][]keptWrite, len(out.Items))
 	for i, r := range out.Items {
-		s.taken[r.ID] = r.Allowed && r.Result != Rejected && in.Items[i].Resolve != ResolveOriginal
+		kept[i], s.taken[r.ID] = s.keptWrites(r, in.Items[i].Resolve)
 	}
 
 	for i, r := range out.Items {
-		if !s.taken[r.ID] || len(splits) == maxSplits {
-			continue
+		if len(splits) == maxSplits {
+			break
 		}
 
-		h, ok := objects.NewestDraftOf(v, r.ID, home)
-		if r.Result == Created {
-			h, ok = objects.Find(v, r.ID)
-		}
-
-		if !ok {
-			continue
-		}
-
-		if id := s.leftOutWith(h); id != "" {
+		if id := s.leftOutWith(r.ID, kept[i]); id != "" {
 			splits = append(splits, Split{Index: i, LeftOut: id})
 		}
 	}
@@ -52,22 +48,103 @@ func Splits(v *op.View, in MergeInput, out Merged) (splits []Split) {
 // splitter is one call of Splits.
 type splitter struct {
 	*trail
-	// taken has each item, and whether all of its change is merged. seen has the commands that were examined.
+	// taken has each item, and whether it is merged, apart from its conflicts. seen has the examined commands.
 	taken map[urn.ID]bool
 	seen  map[uint64]bool
+	// overruled has the commands with a change that loses a conflict, and the object of that change.
+	overruled map[uint64]urn.ID
 }
 
-// leftOutWith returns an object that the merge leaves out, and that a command has changed together with another one.
-func (s *splitter) leftOutWith(h *objects.Header) urn.ID {
+// keptWrite is a version of which the merge takes some changes.
+type keptWrite struct {
+	// command is 0 if the caller cannot see it. together are its objects.
+	command  uint64
+	together []urn.ID
+	// isPartial reports that other changes of the version lose a conflict.
+	isPartial bool
+}
+
+// keptWrites returns the writes that the merge of an item takes, and notes those that it overrules. It returns false
+// if the merge takes nothing of the item.
+func (s *splitter) keptWrites(r MergeResult, resolve string) (kept []keptWrite, taken bool) {
+	if !r.Allowed || r.Result == Rejected {
+		return nil, false
+	}
+
+	h, ok := objects.NewestDraftOf(s.v, r.ID, s.home)
+	if r.Result == Created {
+		h, ok = objects.Find(s.v, r.ID)
+	}
+
+	if !ok {
+		return nil, true
+	}
+
 	writes, _ := h.Writes(s.v)
+	var outcomes map[uint64]objects.Outcome
+	if resolve == ResolveOriginal && r.Result != Created && r.Result != Deleted {
+		if outcomes, ok = s.outcomesOf(h, r, writes); !ok {
+			return nil, false
+		}
+	}
+
 	for _, x := range writes {
-		e, together := s.entryOf(x)
-		if e == nil || s.seen[e.Revision] {
+		w := keptWrite{isPartial: outcomes[x.Number].Lost}
+		if e, together := s.entryOf(x); e != nil && len(together) > 0 {
+			w.command = e.Revision
+			w.together = together
+		}
+
+		if w.isPartial && w.command != 0 {
+			s.overruled[w.command] = r.ID
+		}
+
+		if outcomes == nil || outcomes[x.Number].Kept {
+			kept = append(kept, w)
+		}
+	}
+
+	return kept, true
+}
+
+// outcomesOf returns the outcomes of the writes to a draft whose original wins the conflicts. It returns false if the
+// whole draft loses, or if its content must not decide.
+func (s *splitter) outcomesOf(
+	draft *objects.Header, r MergeResult, writes []*objects.Version,
+) (map[uint64]objects.Outcome, bool) {
+	original, ok := objects.Find(s.v, r.ID)
+	if !ok || draft.Deletes || original.Lifecycle != objects.Active || !objects.HasReadScope(s.v, r.ID) {
+		return nil, false
+	}
+
+	live := original.Version
+	if r.Result == Changed {
+		live = min(live, r.Version-1)
+	}
+
+	outcomes, err := draft.OutcomesAgainst(s.v, live, writes)
+
+	return outcomes, err == nil
+}
+
+// leftOutWith returns an object of which the merge leaves out a change that belongs to one of the kept writes of an
+// item. It can be the object of the item.
+func (s *splitter) leftOutWith(item urn.ID, kept []keptWrite) urn.ID {
+	for _, w := range kept {
+		if w.command != 0 && s.seen[w.command] {
 			continue
 		}
 
-		s.seen[e.Revision] = true
-		for _, other := range together {
+		s.seen[w.command] = true
+		if w.isPartial {
+			return item
+		}
+
+		if id := s.overruled[w.command]; id != "" {
+			return id
+		}
+
+		for _, other := range w.together {
 			if id := s.leftOut(other); id != "" {
 				return id
 			}
