@@ -57,7 +57,7 @@ func (h *Header) CompareDraft(v *op.View, original *Header) (c Comparison, propo
 	}
 
 	content := draftContentOf(texts)
-	tests := len(content.notes.Conditions) > 0 || content.notes.Incomplete
+	tests := len(content.notes.Conditions) > 0 || content.notes.Omitted > 0
 	if !h.Deletes && !tests && bytes.Equal(content.base, content.draft) {
 		return c, false, nil
 	}

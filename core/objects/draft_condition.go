@@ -12,6 +12,7 @@ import (
 	"github.com/weir-store/weir/core/objects/threeway"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules/redaction"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 )
 
@@ -102,7 +103,7 @@ func (n *draftNotes) countCondition(c storedCondition) {
 	all := withCondition(slices.Clone(n.Conditions), c)
 	all = slices.DeleteFunc(all, func(c storedCondition) bool { return c.Uses < 0 })
 	if len(all) > maxConditions || !fitsIn(maxConditionBytes, all) {
-		n.Incomplete = true
+		n.Omitted += max(c.Uses, 0)
 		return
 	}
 
@@ -134,9 +135,24 @@ func (c *storedCondition) equals(other storedCondition) bool {
 // maxConditions limits the work of a review.
 const maxConditions = 100
 
+var conditionOmitted = fault.Reason("draft-conditions-full",
+	"the draft has more conditions than it can store, so it can be merged only if its original has not changed "+
+		"since the draft began; undo each call that has this warning, merge the draft, and repeat these calls")
+
+// warnOfOmitted adds a warning to a committed write with a condition, if the draft has not stored all conditions.
+func (c *Mutation) warnOfOmitted(tx *op.Tx) error {
+	hasOmitted := func(texts [][]byte) bool { return notesIn(texts[0]).Omitted > 0 }
+	omitted, err := Holds(tx, []string{"omitted conditions"}, hasOmitted, c.edit)
+	if !omitted {
+		return err
+	}
+
+	return c.WarnOf(tx, conditionOmitted)
+}
+
 // testsHidden reports whether a mask hides a path of a condition, or might.
 func (n *draftNotes) testsHidden(mask *redaction.Mask) bool {
-	if mask != nil && n.Incomplete {
+	if mask != nil && n.Omitted > 0 {
 		return true
 	}
 
@@ -164,7 +180,7 @@ func (c *draftContent) conditions(v *op.View, draft, original *Header, winner th
 		read += len(data)
 	}
 
-	if c.notes.Incomplete || len(all) < len(c.notes.Conditions) {
+	if c.notes.Omitted > 0 || len(all) < len(c.notes.Conditions) {
 		all = append(all, Condition{Holds: original.Version == draft.BaseVersion})
 	}
 
@@ -204,8 +220,14 @@ var conditionOverruled = fault.Reason("merge-condition-overruled",
 	"the condition of a change in the draft is false with the values that resolve original keeps; "+
 		"choose another value of resolve, or reject the draft")
 
-// The answers for a draft with a condition that does not hold, and with one that needs the draft to win a conflict.
+var conditionsUnchecked = fault.Reason("merge-conditions-unchecked",
+	"the original has changed, and the draft has more conditions than a merge can check; "+
+		"undo its newest calls with a condition until environment.diff shows all, or reject the draft")
+
+// The answers for a draft with a condition that does not hold, that needs the draft to win a conflict, or that is
+// beyond a limit.
 const (
+	uncheckedCondition = "unchecked"
 	falseCondition     = "false"
 	overruledCondition = "overruled"
 )
@@ -232,7 +254,11 @@ func (m *Merge) checkConditions(tx *op.Tx, mask *redaction.Mask, resolve Resolut
 			return []byte(hiddenCondition), nil
 		}
 
-		if slices.ContainsFunc(content.conditions(r.View, m.draft, h, threeway.Draft), isFalse) {
+		if first, fails := slicesx.Find(content.conditions(r.View, m.draft, h, threeway.Draft), isFalse); fails {
+			if first.If == "" {
+				return []byte(uncheckedCondition), nil
+			}
+
 			return []byte(falseCondition), nil
 		}
 
@@ -252,6 +278,8 @@ func (m *Merge) checkConditions(tx *op.Tx, mask *redaction.Mask, resolve Resolut
 		return HiddenChanges(m.draft.ID)
 	case falseCondition:
 		return fault.New(fault.PreconditionFailed, "%s", conditionFails)
+	case uncheckedCondition:
+		return fault.New(fault.PreconditionFailed, "%s", conditionsUnchecked)
 	case overruledCondition:
 		return fault.New(fault.PreconditionFailed, "%s", conditionOverruled)
 	}

@@ -39,8 +39,8 @@ type draftNotes struct {
 	// Stepped are the paths that only add, insert and remove have changed, in order.
 	Stepped    pathSet           `cbor:"2,keyasint,omitempty"`
 	Conditions []storedCondition `cbor:"3,keyasint,omitempty"`
-	// Incomplete reports that Conditions had no room for all.
-	Incomplete bool `cbor:"4,keyasint,omitempty"`
+	// Omitted is the number of writes that are not undone, and for whose condition Conditions had no room.
+	Omitted int64 `cbor:"4,keyasint,omitempty"`
 }
 
 // The limits of the encoded parts of draftNotes, with which a version stays within the size of a row.

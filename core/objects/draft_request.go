@@ -97,6 +97,10 @@ func (c *Mutation) commitRequest(tx *op.Tx, r *draftRequest) (Object, error) {
 		err = c.WarnOf(tx, draftBehind)
 	}
 
+	if err == nil && r != nil && r.tests {
+		err = c.warnOfOmitted(tx)
+	}
+
 	if err != nil {
 		return Object{}, err
 	}

@@ -46,6 +46,7 @@ func (c *Mutation) revertedNotesOf(tx *op.Tx) (all revertedNotes) {
 
 // revertNotes reverts the changes of the notes in the opened texts of revertedNotes, except for hidden paths.
 func (w *draftWrite) revertNotes(texts [][]byte, masks []*redaction.Mask) {
+	hasMask := slices.ContainsFunc(masks, func(mask *redaction.Mask) bool { return mask != nil })
 	isHidden := func(path []string) bool {
 		return slices.ContainsFunc(masks, func(mask *redaction.Mask) bool { return mask.Affects(path) })
 	}
@@ -68,6 +69,11 @@ func (w *draftWrite) revertNotes(texts [][]byte, masks []*redaction.Mask) {
 				c.Uses = -c.Uses
 				w.notes.countCondition(c)
 			}
+		}
+
+		// An omitted condition may test a hidden path, so a caller with a mask can only add it again.
+		if omitted := after.Omitted - before.Omitted; omitted < 0 || !hasMask {
+			w.notes.Omitted = max(0, w.notes.Omitted-omitted)
 		}
 	}
 }

@@ -17,9 +17,12 @@ func (t *text) conditions(c *branch.Change) {
 			filter = word(condition.If)
 		}
 
-		if condition.Holds {
+		switch {
+		case condition.Holds:
 			t.line("  if %s", filter)
-		} else {
+		case condition.If == "":
+			t.line("  ! the original has changed, and the draft has too many conditions; undo the newest, or reject it")
+		default:
 			t.line("  ! no longer true, so you can only reject it: if %s", filter)
 		}
 	}

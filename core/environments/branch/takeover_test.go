@@ -72,15 +72,21 @@ func TestAnAgentWithHiddenFieldsProposesWhileOthersWork(t *testing.T) {
 
 func TestConditionsBeyondTheLimitNeedAnUnchangedOriginal(t *testing.T) {
 	inBothStores(t, func(t *testing.T, s *story.Store) {
-		for range 101 {
-			s.Play(`pat+b object.modify {"id":"$one","if":"data.n > 0","add":{"data.n":1}}
+		for range 100 {
+			s.Play(`pat+b object.modify {"id":"$one","if":"data.n > 0","add":{"data.n":1}} -> warning=
 				pat+b object.modify {"id":"$two","if":"data.status = 'open'","add":{"data.n":1}}`)
 		}
 
-		s.Play(`ada environment.diff {"id":"$b"} -> items.*.conditions.#=101,1 !~"holds":false
+		s.Play(`pat+b%last object.modify {"id":"$one","if":"data.n > 0","add":{"data.n":1}} -> warning~conditions
+			pat+b object.modify {"id":"$two","if":"data.status = 'open'","add":{"data.n":1}} -> warning=
+			ada environment.diff {"id":"$b"} -> items.*.conditions.#=101,1 !~"holds":false
 			zoe object.patch {"id":"$one","patch":{"title":"first"}}
 			ada environment.diff {"id":"$b"} state=items.0.state -> items.0.conditions.100={"holds":false,"if":""}
-			ada environment.merge {"id":"$b","items":[{"id":"$one","state":"$state"}]} -> precondition-failed`)
+			ada environment.merge {"id":"$b","items":[{"id":"$one","state":"$state"}]} -> precondition-failed ~newest
+			pat rollback.create {"request_id":"last","mode":"fields"} -> success=true
+			ada environment.diff {"id":"$b"} state=items.0.state -> items.0.conditions.#=100
+			ada environment.merge {"id":"$b","items":[{"id":"$one","state":"$state"}]}
+			zoe object.get {"id":"$one"} -> data.n=101`)
 	})
 }
 
