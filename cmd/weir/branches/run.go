@@ -52,7 +52,7 @@ func (r *run) expect(changes []*branch.Change, resolve string) {
 	}
 }
 
-// maxReferrers is the length of referrer_ids. A deletion whose referrers do not fit needs all of them unchanged.
+// maxReferrers is the length of referrer_ids.
 const maxReferrers = 5000
 
 // referrersOf returns the member referrer_ids for some items; nil if they have no referrers.

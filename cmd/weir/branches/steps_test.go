@@ -100,3 +100,22 @@ func TestDiffMarksEachPlaceInALongValue(t *testing.T) {
 	out := r.expect(0, "environment diff cleanup", "w99 w[-1-]{+ä+}00 w101", "w200{+!+} w201", `w299{+.+}"`, `~ original at character 1: "[-w-]0 w1`)
 	testkit.EqualText(t, strings.Count(out, " ~ "), 4)
 }
+
+func TestAnEarlierStepCanRemoveSomeReferrers(t *testing.T) {
+	size.Long(t)
+	r := newReviewer(t)
+	r.store.Call(r.store.Admin(), "contract.set",
+		`{"type":"ticket","schema":{},"references":[{"path":"data.on","type":"ticket","on_delete":"cascade"}]}`)
+	parent := r.create("", `{}`)
+	other := r.create("", `{}`)
+
+	for i := range 650 {
+		child := r.create("", fmt.Sprintf(`{"on":%q}`, parent))
+		if i < 510 {
+			r.patch(r.branch, child, fmt.Sprintf(`{"on":%q}`, other))
+		}
+	}
+	r.store.Call(r.in(r.branch), "object.delete", `{"id":%q}`, parent)
+
+	r.expect(0, "environment merge cleanup --yes", "done: 510 changed, 1 deleted")
+}

@@ -52,7 +52,7 @@ type MergeInput struct {
 	DryRun  bool   `json:"dry_run,omitempty" doc:"report the result for each item, without changing anything"`
 
 	KeepAuthors bool      `json:"keep_authors,omitempty" op:"schema=2,since=13" doc:"each new object belongs to its proposed_by in environment.diff, who must be allowed to create and share it too"`
-	ReferrerIDs *[]urn.ID `json:"referrer_ids,omitempty" op:"max=5000,id=obj,schema=2,since=13" doc:"the referrers in environment.diff; with them, a deletion still merges after some of its referrers have gone"`
+	ReferrerIDs *[]urn.ID `json:"referrer_ids,omitempty" op:"max=5000,id=obj,schema=2,since=13" doc:"a deletion whose referrers are all in this list merges even if its state does not cover them"`
 
 	ProposedScopes bool `json:"proposed_scopes,omitempty" op:"schema=2,since=13" doc:"share each new object into its scope_id in environment.diff; keep_authors implies it, and without either such an object is refused"`
 }

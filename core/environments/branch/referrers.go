@@ -32,13 +32,36 @@ func idsOf(headers []*objects.Header) []urn.ID {
 	return slicesx.Map(headers, func(h *objects.Header) urn.ID { return h.ID })
 }
 
-// digestOfReferrers returns the part of a state that names a set of referrers; empty for none.
-func digestOfReferrers(ids []urn.ID) string {
-	if len(ids) == 0 {
+// The ends of the first two parts of digestOfReferrers.
+const (
+	idsEnd   = 16
+	countEnd = idsEnd + 5
+)
+
+// digestOfReferrers returns the part of a state that describes a set of referrers; empty for none. It has a digest of
+// their IDs, their number, and the revision of their last arrival.
+func digestOfReferrers(l references.Listing) string {
+	if len(l.Referrers) == 0 {
 		return ""
 	}
 
-	return digestOf(slices.Sorted(slices.Values(ids)))
+	ids := slices.Sorted(slices.Values(idsOf(l.Referrers)))
+
+	return fmt.Sprintf("%s%05x%011x", digestOf(ids)[:idsEnd], len(ids), l.Arrived)
+}
+
+// isWithin reports whether some referrers are the reviewed ones, or fewer and no later ones. Both arguments are results
+// of digestOfReferrers, whose numbers have a fixed width and so compare as texts.
+func isWithin(now, reviewed string) bool {
+	if now == "" || len(reviewed) != len(now) {
+		return now == ""
+	}
+
+	if now[:idsEnd] == reviewed[:idsEnd] {
+		return true
+	}
+
+	return now[idsEnd:countEnd] < reviewed[idsEnd:countEnd] && now[countEnd:] <= reviewed[countEnd:]
 }
 
 // newReferrers returns the referrers of an object for an output; nil if its type can have none.
@@ -61,20 +84,20 @@ func (r *review) addReferrers(item *Change, target *objects.Header) (digest stri
 		return ""
 	}
 
-	found, _ := references.Preview{}.List(r.v, target.ID, references.MaxListed)
-	ids := idsOf(found)
+	found := references.Preview{}.List(r.v, target.ID)
+	ids := idsOf(found.Referrers)
 	r.read += uint64(len(ids)) * referrerBytes
 	item.Cascades = new(len(ids) > 0)
 	item.Referrers = newReferrers(r.v.Now, target, ids[:min(len(ids), maxNamed)], len(ids))
 
-	return digestOfReferrers(ids)
+	return digestOfReferrers(found)
 }
 
 // reviewedCascade compares the referrers of a deletion with its review, before the merge writes. It is stored in log
 // entries.
 type reviewedCascade struct {
-	// Unchanged reports that the review has shown exactly these referrers.
-	Unchanged bool `cbor:"1,keyasint,omitempty"`
+	// Reviewed reports that the review has covered all of these referrers.
+	Reviewed bool `cbor:"1,keyasint,omitempty"`
 	// Items are the indexes of the items of the merge that are among them.
 	Items []int `cbor:"2,keyasint,omitempty"`
 }
@@ -87,9 +110,9 @@ type finalCascade struct {
 }
 
 // summarize is references.Preview.Summarize for a typed result.
-func summarize[T any](tx *op.Tx, id urn.ID, about []string, fn func(ids []urn.ID) T) (result T, _ error) {
-	answer, err := references.Preview{}.Summarize(tx, id, about, func(found []*objects.Header) []byte {
-		return state.MustMarshal(fn(idsOf(found)))
+func summarize[T any](tx *op.Tx, id urn.ID, about []string, fn func(references.Listing) T) (result T, _ error) {
+	answer, err := references.Preview{}.Summarize(tx, id, about, func(l references.Listing) []byte {
+		return state.MustMarshal(fn(l))
 	})
 	if err != nil {
 		return result, err
@@ -110,10 +133,10 @@ func (m *merger) planCascade(s *step) (err error) {
 	}
 
 	about := []string{"reviewed", reviewed, m.digestOfInput()}
-	s.cascade, err = summarize(m.tx, s.original.ID, about, func(ids []urn.ID) (c reviewedCascade) {
-		c.Unchanged = digestOfReferrers(ids) == reviewed
-		for _, id := range ids {
-			if index, isItem := m.indexes[id]; isItem {
+	s.cascade, err = summarize(m.tx, s.original.ID, about, func(l references.Listing) (c reviewedCascade) {
+		c.Reviewed = isWithin(digestOfReferrers(l), reviewed)
+		for _, h := range l.Referrers {
+			if index, isItem := m.indexes[h.ID]; isItem {
 				c.Items = append(c.Items, index)
 			}
 		}
@@ -143,14 +166,15 @@ func (m *merger) checkReferrers(s *step) (*Referrers, error) {
 		index, isItem := m.indexes[id]
 		addedByMerge := isItem && !slices.Contains(s.cascade.Items, index)
 
-		return !m.accepted[id] && (!s.cascade.Unchanged || addedByMerge)
+		return !m.accepted[id] && (!s.cascade.Reviewed || addedByMerge)
 	}
 
 	v := m.tx.View()
 	mayName := objects.HasReadScope(v, s.original.ID)
 	room := min(maxNamed, maxNamedInMerge-m.named)
 	about := []string{"final", m.digestOfInput(), strconv.Itoa(room), strconv.Itoa(m.applied)}
-	c, err := summarize(m.tx, s.original.ID, about, func(ids []urn.ID) finalCascade {
+	c, err := summarize(m.tx, s.original.ID, about, func(l references.Listing) finalCascade {
+		ids := idsOf(l.Referrers)
 		if slices.ContainsFunc(ids, isUnreviewed) {
 			return finalCascade{Unreviewed: true}
 		}

@@ -63,30 +63,36 @@ const (
 	examinedContracts = 256
 )
 
-// List returns the selected active objects that the deletion of an object deletes by cascade, the nearest first, and
-// whether there are more than limit. The object can be deleted already.
+// Listing is the result of a search for referrers.
+type Listing struct {
+	Referrers []*objects.Header
+	// Arrived is the last revision at which one of them joined a cascade. Later referrers have a higher one.
+	Arrived uint64
+	// incomplete reports that the search has reached its limit of examined rows.
+	incomplete bool
+}
+
+// List returns the selected active objects that the deletion of an object deletes by cascade, the nearest first. The
+// object can be deleted already.
 //
 // It follows the referrers that Counts leaves out, but not hidden or offered ones, since their own referrers would
 // reveal them. The search ends after 100,000 referrers, and is exempt from the budget; a command should prefer Ask.
-func (p Preview) List(v *op.View, id urn.ID, limit int) (referrers []*objects.Header, more bool) {
-	found, _ := p.search(v, id, limit+1, rehearsedSearch)
-
-	return found[:min(limit, len(found))], len(found) > limit
+func (p Preview) List(v *op.View, id urn.ID) Listing {
+	return p.search(v, id, MaxListed, rehearsedSearch)
 }
 
-// Ask is List for a command, and leaves a long search to the rehearsal, so that it does not slow the log. It then
-// misses a referrer that is set after the rehearsal. Within a command, each object must have the same Preview.
+// Ask returns the first referrers of List to a command, and whether there are more than limit. It leaves a long search
+// to the rehearsal, so that it does not slow the log, and then misses a referrer that is set after the rehearsal.
+// Within a command, each object must have the same Preview.
 func (p Preview) Ask(tx *op.Tx, id urn.ID, limit int) (referrers []*objects.Header, more bool, _ error) {
-	found, complete := p.search(tx.View(), id, limit+1, appliedListing)
-	if complete {
-		return found[:min(limit, len(found))], len(found) > limit, nil
+	if l := p.search(tx.View(), id, limit+1, appliedListing); !l.incomplete {
+		return l.Referrers[:min(limit, len(l.Referrers))], len(l.Referrers) > limit, nil
 	}
 
 	question := op.Subject{}.Question("cascade", string(id), strconv.Itoa(limit))
 	answer, err := tx.Ask(question, func(*op.Rehearsal) ([]byte, error) {
 		var ids []urn.ID
-		all, _ := p.search(tx.View(), id, limit+1, rehearsedSearch)
-		for _, h := range all {
+		for _, h := range p.search(tx.View(), id, limit+1, rehearsedSearch).Referrers {
 			ids = append(ids, h.ID)
 		}
 
@@ -112,25 +118,24 @@ func (p Preview) Ask(tx *op.Tx, id urn.ID, limit int) (referrers []*objects.Head
 }
 
 // search returns up to wanted referrers for List. It is incomplete if it would have to examine more than a number.
-func (p Preview) search(v *op.View, id urn.ID, wanted, examined int) (found []*objects.Header, complete bool) {
+func (p Preview) search(v *op.View, id urn.ID, wanted, examined int) (l Listing) {
 	if !inUse(v.Now) {
-		return nil, true
+		return l
 	}
 
 	root, ok := objects.Find(v.Now, id)
 	if !ok || !takesPart(root) {
-		return nil, true
+		return l
 	}
 
 	reader := v.WithPublicIn(op.AnyScope).WithoutOffers()
 	reached := map[urn.ID]bool{id: true}
-	complete = true
 	state.AsExempt(v.Now, func() {
 		for targets := []*objects.Header{root}; len(targets) > 0; targets = targets[1:] {
 			state.Charge(v.Now, state.RecordWork)
 			for r := range byTarget.Under(v.Now, targets[0].ID, contract.Cascade) {
 				if examined == 0 {
-					complete = false
+					l.incomplete = true
 					return
 				}
 
@@ -147,17 +152,18 @@ func (p Preview) search(v *op.View, id urn.ID, wanted, examined int) (found []*o
 				reached[h.ID] = true
 				targets = append(targets, h)
 				if p.Counts == nil || p.Counts(h) {
-					found = append(found, h)
+					l.Referrers = append(l.Referrers, h)
+					l.Arrived = max(l.Arrived, r.Arrived)
 				}
 
-				if len(found) == wanted {
+				if len(l.Referrers) == wanted {
 					return
 				}
 			}
 		}
 	})
 
-	return found, complete
+	return l
 }
 
 // MayCascade reports whether a contract of the cluster or of an organization, which may be empty, has a reference to a
@@ -181,18 +187,15 @@ func MayCascade(v state.View, typ string, org urn.ID) (may bool) {
 
 // Summarize returns the result of fn for all referrers that List would find. Like Ask, it leaves a long search to the
 // rehearsal, and the result then enters the log. about must name all else that fn depends on.
-func (p Preview) Summarize(
-	tx *op.Tx, id urn.ID, about []string, fn func(referrers []*objects.Header) []byte,
-) ([]byte, error) {
-	if found, complete := p.search(tx.View(), id, MaxListed, appliedSearch); complete {
-		return fn(found), nil
+func (p Preview) Summarize(tx *op.Tx, id urn.ID, about []string, fn func(Listing) []byte) ([]byte, error) {
+	if l := p.search(tx.View(), id, MaxListed, appliedSearch); !l.incomplete {
+		return fn(l), nil
 	}
 
 	question := op.Subject{}.Question(append([]string{"referrers", string(id)}, about...)...)
 
 	return tx.Ask(question, func(*op.Rehearsal) ([]byte, error) {
-		found, _ := p.List(tx.View(), id, MaxListed)
-		return fn(found), nil
+		return fn(p.List(tx.View(), id)), nil
 	})
 }
 

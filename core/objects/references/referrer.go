@@ -36,6 +36,8 @@ type referrer struct {
 	LinkedLate uint64 `cbor:"7,keyasint,omitempty"`
 	// Remainders are for the builds that were running at the last write.
 	Remainders []remainder `cbor:"8,keyasint,omitempty"`
+	// Arrived is the last revision at which the object joined the cascade of a target, from feature.ReviewedMerges.
+	Arrived uint64 `cbor:"9,keyasint,omitempty"`
 }
 
 // link has the values of one reference that were set after its declaration, or that its build has added.
@@ -155,10 +157,15 @@ func (r *referrer) store(tx *op.Tx, h *objects.Header) {
 		referrers.Delete(tx.Tx, referrers.Key(r.ID))
 		return
 	}
+
 	if !inUse(tx) {
 		usages.Insert(tx.Tx, &usage{})
 	}
-	r.OwnerID, r.Offered, r.Deleted = h.OwnerID, h.OfferedBy != "", h.Lifecycle != objects.Active
+
+	r.OwnerID = h.OwnerID
+	r.Offered = h.OfferedBy != ""
+	r.Deleted = h.Lifecycle != objects.Active
+	r.noteArrival(tx)
 	referrers.Put(tx.Tx, r)
 }
 
