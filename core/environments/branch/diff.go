@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/environments"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/objects/references"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
@@ -72,9 +73,11 @@ var Diff = op.NewQuery(Ops, op.Spec[DiffInput, op.Page[Change]]{
 		if !ok { // before the test for a full page, whose cursor would reveal a hidden draft
 			continue
 		}
-		if len(r.items) == in.Size() || r.shown > pageBytes || r.read > readBytes || r.trail.read > readEntries {
+
+		if len(r.items) == in.Size() || r.isFull() {
 			return op.NewPage(r.items, op.Cursor(ids[i-1])), nil
 		}
+
 		if err := r.add(id, p); err != nil {
 			return none, err
 		}
@@ -123,6 +126,13 @@ type review struct {
 	trail       *trail
 	items       []Change
 	shown, read uint64
+	// examined counts the rows of referrers.
+	examined int
+}
+
+// isFull reports whether the page has reached a limit of its size or its work.
+func (r *review) isFull() bool {
+	return r.shown > pageBytes || r.read > readBytes || r.trail.read > readEntries || r.examined >= references.MaxListed
 }
 
 // add adds the item for a proposal, unless it changes nothing.

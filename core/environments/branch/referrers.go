@@ -86,6 +86,7 @@ func (r *review) addReferrers(item *Change, target *objects.Header) (digest stri
 
 	found := references.Preview{}.List(r.v, target.ID)
 	ids := idsOf(found.Referrers)
+	r.examined += found.Examined
 	r.read += uint64(len(ids)) * referrerBytes
 	item.Cascades = new(len(ids) > 0)
 	item.Referrers = newReferrers(r.v.Now, target, ids[:min(len(ids), maxNamed)], len(ids))

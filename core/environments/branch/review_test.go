@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/weir-store/weir/tests/size"
 	"github.com/weir-store/weir/tests/testkit"
 	"github.com/weir-store/weir/tests/testkit/story"
 )
@@ -41,4 +42,28 @@ zoe environment.merge {"id":"$b","items":[{"id":"$one","state":"$s"}]} -> versio
 zoe object.delete {"id":"$late"}
 zoe environment.merge {"id":"$b","items":[{"id":"$one","state":"$s"}]} -> items.0.referrers.count=150`,
 		`{"path":"data.on","type":"ticket","on_delete":"cascade"}`, notes))
+}
+
+func TestTheDeletionsOfOneCallShareALimitOfReferrers(t *testing.T) {
+	size.Long(t)
+	t.Parallel()
+	s := newWorld(t, testkit.New(t))
+	s.Play(`root contract.set {"type":"ticket","schema":{},"references":[` +
+		`{"path":"data.on","type":"ticket","on_delete":"cascade"}]}
+		zoe object.get {"id":"$one"} last=id`)
+
+	for range 110 {
+		s.Play(`zoe+b object.delete {"id":"$last"}
+			zoe object.create {"type":"ticket","data":{"on":"$last"},"scope_id":"$team"} last=id`)
+	}
+
+	hidden := strings.Repeat(`,{"type":"ticket","data":{"on":"$last"}}`, 200)[1:]
+	for range 10 {
+		s.Play(`pat object.create_many {"items":[` + hidden + `]}`)
+	}
+
+	s.Play(`zoe environment.diff {"id":"$b","limit":200} -> has_more=true`)
+	items := reviewAll(t, s)
+	s.Play(mergeOf(items) + " -> payload-too-large ~fewer")
+	s.Play(mergeOf(items[109:]))
 }

@@ -68,6 +68,8 @@ type Listing struct {
 	Referrers []*objects.Header
 	// Arrived is the last revision at which one of them joined a cascade. Later referrers have a higher one.
 	Arrived uint64
+	// Examined is the number of rows that the search has read, including hidden ones.
+	Examined int
 	// incomplete reports that the search has reached its limit of examined rows.
 	incomplete bool
 }
@@ -117,8 +119,8 @@ func (p Preview) Ask(tx *op.Tx, id urn.ID, limit int) (referrers []*objects.Head
 	return referrers, len(ids) > limit, nil
 }
 
-// search returns up to wanted referrers for List. It is incomplete if it would have to examine more than a number.
-func (p Preview) search(v *op.View, id urn.ID, wanted, examined int) (l Listing) {
+// search returns up to wanted referrers for List. It is incomplete if it would have to examine more than limit rows.
+func (p Preview) search(v *op.View, id urn.ID, wanted, limit int) (l Listing) {
 	if !inUse(v.Now) {
 		return l
 	}
@@ -134,12 +136,12 @@ func (p Preview) search(v *op.View, id urn.ID, wanted, examined int) (l Listing)
 		for targets := []*objects.Header{root}; len(targets) > 0; targets = targets[1:] {
 			state.Charge(v.Now, state.RecordWork)
 			for r := range byTarget.Under(v.Now, targets[0].ID, contract.Cascade) {
-				if examined == 0 {
+				if l.Examined == limit {
 					l.incomplete = true
 					return
 				}
 
-				examined--
+				l.Examined++
 				h, declared := r.binding(v.Now, targets[0], contract.Cascade)
 				if len(declared) == 0 || reached[h.ID] {
 					continue
@@ -186,7 +188,8 @@ func MayCascade(v state.View, typ string, org urn.ID) (may bool) {
 }
 
 // Summarize returns the result of fn for all referrers that List would find. Like Ask, it leaves a long search to the
-// rehearsal, and the result then enters the log. about must name all else that fn depends on.
+// rehearsal, and the result then enters the log. about must name all else that fn depends on. The long searches
+// of one call share a limit.
 func (p Preview) Summarize(tx *op.Tx, id urn.ID, about []string, fn func(Listing) []byte) ([]byte, error) {
 	if l := p.search(tx.View(), id, MaxListed, appliedSearch); !l.incomplete {
 		return fn(l), nil
@@ -194,10 +197,26 @@ func (p Preview) Summarize(tx *op.Tx, id urn.ID, about []string, fn func(Listing
 
 	question := op.Subject{}.Question(append([]string{"referrers", string(id)}, about...)...)
 
-	return tx.Ask(question, func(*op.Rehearsal) ([]byte, error) {
-		return fn(p.List(tx.View(), id)), nil
+	return tx.Ask(question, func(r *op.Rehearsal) ([]byte, error) {
+		used := op.Local[summarized](r)
+		if used.rows >= maxSummarized {
+			return nil, op.Refusal{Fault: fault.New(fault.PayloadTooLarge,
+				"the deletions of this call have too many referrers to examine; send fewer of them at once")}
+		}
+
+		l := p.List(tx.View(), id)
+		used.rows += l.Examined
+
+		return fn(l), nil
 	})
 }
+
+// summarized counts the rows that Summarize has examined in one rehearsal.
+type summarized struct{ rows int }
+
+// maxSummarized is the number of rows after which Summarize starts no further search. It suffices for one deletion,
+// whose referrers a merge searches twice, so smaller calls always succeed.
+const maxSummarized = 2 * rehearsedSearch
 
 // MaxListed is the number of referrers that a search can find.
 const MaxListed = rehearsedSearch
