@@ -36,6 +36,10 @@ func CheckReviewer(tx *op.Tx, id, scope urn.ID) error {
 		if err := tx.View().CheckEffect("projection", op.None, op.Object(id)); err != nil {
 			return err
 		}
+
+		if err := tenancy.CheckShareHooks(tx, scope, h); err != nil {
+			return err
+		}
 	}
 
 	return tx.AttemptOrPreview(true, func() error { return h.PromoteFor(tx, h.OwnerID) })

@@ -175,6 +175,7 @@ func (in *input) question(tx *op.Tx, steps []step) op.Question {
 	for _, s := range steps {
 		about = append(about, string(s.ID), strconv.FormatUint(s.Version, 10))
 	}
+
 	if in.stored != nil { // an earlier item of the command may have written the version
 		name := in.stored.Subject()
 		about = append(about, string(name[:]))
@@ -182,6 +183,11 @@ func (in *input) question(tx *op.Tx, steps []step) op.Question {
 	if feature.Effects.Enabled(tx) {
 		about = append(about, string(item.ParentID), in.Effect, strconv.FormatBool(in.Reverts), strconv.FormatBool(in.withheld))
 	}
+
+	if len(tx.Promoted) > 0 && feature.ReviewedMerges.Enabled(tx) { // a merge can ask for its caller and for an author
+		about = append(about, string(tx.Caller.ID))
+	}
+
 	var subject op.Subject
 	if in.writes {
 		subject = in.Mutation.Subject()

@@ -96,17 +96,22 @@ func (h *hookRun) itemOf(p *pending) op.JSON {
 	return p.item
 }
 
-// checkAll gives the plugin its changes in parts. After a failure, it is not run for the others.
+// checkAll gives the plugin its changes in parts, each of one caller. After a failure, it is not run for the others.
 func (h *hookRun) checkAll(ctx context.Context, all []*pending) error {
 	rest := slices.DeleteFunc(slices.Clone(all), func(p *pending) bool {
 		_, ok := h.find(p)
 		return !ok
 	})
+	slices.SortStableFunc(rest, func(a, b *pending) int { return cmp.Compare(a.caller, b.caller) })
+
 	for len(rest) > 0 {
 		n := 1
-		for size := len(rest[0].item); n < len(rest) && size+len(rest[n].item) <= maxInput; n++ {
-			size += len(rest[n].item)
+		for size := len(rest[0].item); n < len(rest) && rest[n].caller == rest[0].caller; n++ {
+			if size += len(rest[n].item); size > maxInput {
+				break
+			}
 		}
+
 		err := h.check(ctx, rest[:n])
 		if cause, failed := errors.AsType[Failure](err); failed {
 			return h.fail(rest, cause)

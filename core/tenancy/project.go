@@ -96,6 +96,13 @@ func ProjectWith(tx *op.Tx, in ProjectInput, check ShareCheck) (Projection, erro
 	return p.reply(tx, scope), nil
 }
 
+// CheckShareHooks returns an error unless the hooks would allow the caller to share an object into a scope.
+func CheckShareHooks(tx *op.Tx, scope urn.ID, object *objects.Header) error {
+	_, err := proposeShare(tx, scope, object, false)
+
+	return err
+}
+
 // proposeShare runs the hooks for a new share or a higher level. reverts is set for a rollback.
 func proposeShare(tx *op.Tx, scope urn.ID, object *objects.Header, reverts bool) (objects.Verdict, error) {
 	org, _ := OrgOf(tx, scope)
