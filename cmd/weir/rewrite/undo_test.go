@@ -15,7 +15,7 @@ func TestPrintedCommandRepeatsTheChanges(t *testing.T) {
 	s := w.summary(w.Admin(), 0, "--all-data", "--jq", increment)
 
 	_, command, _ := strings.Cut(w.undo(w.Admin(), s.RequestID, "--all-data", "--org", w.Org), "changes: weir undo ")
-	expectText(t, command, " --mode fields --all-data --org "+w.Org)
+	expectText(t, command, " --all-data --org "+w.Org)
 	w.expect(zero, zero)
 
 	w.undo(w.Admin(), strings.Fields(command)...)
