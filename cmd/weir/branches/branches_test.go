@@ -109,7 +109,7 @@ func (r *reviewer) live(filter string) any {
 	return r.store.Call(r.alice, "object.count", `{"filter":%q}`, filter)["count"]
 }
 
-var undoCommand = regexp.MustCompile(`weir (undo \w+ --mode fields)`)
+var undoCommand = regexp.MustCompile(`weir (undo \w+)`)
 
 // undo runs the only command that an output offers for it.
 func (r *reviewer) undo(out string) {

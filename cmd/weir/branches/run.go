@@ -267,7 +267,7 @@ func (r *run) print(each bool) error {
 
 func (r *run) printUndo() {
 	if r.done.RequestID != "" {
-		r.command.PrintErrln("to undo the merge: weir undo " + r.done.RequestID + " --mode fields")
+		r.command.PrintErrln("to undo the merge: weir undo " + r.done.RequestID)
 	}
 }
 

@@ -184,15 +184,12 @@ func (r *results) text() string {
 		fmt.Fprintf(&text, "the next errors are in the lines %s\n", strings.Join(more, ", "))
 		fmt.Fprintf(&text, "the first %d errors are printed; --report FILE lists all\n", maxPrinted)
 	}
-
 	switch {
 	case r.DryRun || r.Created+r.Updated == 0:
 	case r.hasOwners:
-		const format = "to undo, for each owner: " +
-			"weir rollback create --request-id %s --all --mode fields --act-as OWNER\n"
-		fmt.Fprintf(&text, format, r.ID)
+		fmt.Fprintf(&text, "to undo, for each owner: weir rollback create --request-id %s --all --act-as OWNER\n", r.ID)
 	default:
-		fmt.Fprintf(&text, "to undo: weir rollback create --request-id %s --all --mode fields\n", r.ID)
+		fmt.Fprintf(&text, "to undo: weir rollback create --request-id %s --all\n", r.ID)
 	}
 	return text.String()
 }
