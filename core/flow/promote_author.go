@@ -14,7 +14,7 @@ import (
 )
 
 // A merge can leave a new object to its creator. Neither principal gains a right by that: CheckReviewer
-// previews the promotion with the rights of the caller, and PromoteForAuthor makes it with those of the creator.
+// previews the promotion with the rights of the caller, and PromoteForAuthor makes it with the rights of the creator.
 
 var authorRefused = fault.Reason("merge-author-refused",
 	"the user who proposed the object cannot create it or share it into its scope; merge it without keep_authors")

@@ -107,7 +107,8 @@ func (h *hookRun) checkAll(ctx context.Context, all []*pending) error {
 	for len(rest) > 0 {
 		n := 1
 		for size := len(rest[0].item); n < len(rest) && rest[n].caller == rest[0].caller; n++ {
-			if size += len(rest[n].item); size > maxInput {
+			size += len(rest[n].item)
+			if size > maxInput {
 				break
 			}
 		}

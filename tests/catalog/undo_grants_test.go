@@ -400,7 +400,7 @@ func TestUndoLiftsNoSuspension(t *testing.T) {
 	p.change("archive", `ida principal.archive {"id":"$bot"}`)
 
 	p.mustUndo("ida", "archive", "")
-	p.answers(`ida scope.is_member {"id":"$org","principal_id":"$bot"}`, "true", false)
+	p.answers(`ida scope.is_member {"id":"$org","principal_id":"$bot"}`, `"editor"`, false)
 }
 
 func TestAdminUndoesTheSettingAgents(t *testing.T) {

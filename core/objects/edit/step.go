@@ -1,8 +1,8 @@
 package edit
 
 import (
+	"bytes"
 	"math/big"
-	"slices"
 
 	"github.com/weir-store/weir/core/canon"
 )
@@ -158,11 +158,42 @@ func (e *Edit) Steps(before, after []byte) (steps []Step) {
 	was, _ := canon.ParseObjects(before) // content is valid
 	is, _ := canon.ParseObjects(after)
 	for i := range e.steps {
-		path := slices.Clone(e.steps[i].path)
-		if s, changed := StepBetween(path, At(was, path), At(is, path)); changed {
-			steps = append(steps, s)
+		s := &e.steps[i]
+		if effect, changed := s.effect(At(was, s.path), At(is, s.path)); changed {
+			steps = append(steps, effect)
 		}
 	}
 
 	return steps
+}
+
+// effect is StepBetween for the values before and after the step. It compares only the operands, since a list can be
+// much longer.
+func (s *step) effect(before, after *canon.Value) (Step, bool) {
+	if s.part == add || before == nil || after == nil {
+		return StepBetween(s.path, before, after)
+	}
+
+	effect := Step{Path: s.path}
+	if before.Equal(*after) {
+		return effect, false
+	}
+
+	if s.part == insert { // the encoded list has only grown at its end
+		end := after.Append(nil)[len(before.Append(nil))-1:]
+		added, _ := canon.Parse(append([]byte("["), bytes.TrimPrefix(end, []byte(","))...))
+		effect.Inserted = lacking(nil, added.Elems)
+
+		return effect, true
+	}
+
+	list, _ := listIn(before)
+	unwanted := newValueSet(s.operand.Elems)
+	for i := range list {
+		if unwanted.take(&list[i]) {
+			effect.Removed = append(effect.Removed, string(list[i].Append(nil)))
+		}
+	}
+
+	return effect, true
 }

@@ -24,10 +24,9 @@ func (r *referrer) noteArrival(tx *op.Tx) {
 	}
 
 	earlier := stored.cascadingTargets()
-	for id := range r.cascadingTargets() {
-		if !earlier[id] {
-			return
-		}
+	isNew := func(id urn.ID) bool { return !earlier[id] }
+	if slices.ContainsFunc(r.Links, func(l link) bool { return cascades(l) && slices.ContainsFunc(l.Targets, isNew) }) {
+		return
 	}
 
 	r.Arrived = stored.Arrived
