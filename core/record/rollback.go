@@ -74,11 +74,13 @@ func (s *Store[R]) revert(tx *op.Tx, id urn.ID, past state.View) error {
 // restore gives a record the content of another row, or archives it if that is nil.
 func (s *Store[R]) restore(tx *op.Tx, r, was *R) error {
 	before := *r
-	if was == nil {
+	switch {
+	case was == nil:
 		*s.kind.Fields(r).Status = cmp.Or(s.Ended, Archived)
-	} else if s.Manage&owned.Owner != 0 && s.kind.Fields(was).OwnerID != s.kind.Fields(r).OwnerID { // the content can have its credentials
+	case s.Manage&owned.Owner != 0 && s.kind.Fields(was).OwnerID != s.kind.Fields(r).OwnerID:
+		// The content can have the credentials of that owner.
 		return fault.New(fault.PreconditionFailed, "it had another owner then, whose settings cannot be restored; update it instead")
-	} else {
+	default:
 		copyFields(s.kind.content(r), s.kind.content(was))
 	}
 

@@ -148,11 +148,13 @@ func TestFieldsRevertsOnlyTheChange(t *testing.T) {
 		{"a set before an add", `{"n":1}`, `"set":{"n":5}`, []string{`"add":{"data.n":1}`}, ``},
 		{
 			"only the inserted values", `{"l":["a"]}`, `"insert":{"data.l":["a","b"]}`,
-			[]string{`"insert":{"data.l":["c"]}`}, `{"l":["a","c"]}`,
+			[]string{`"insert":{"data.l":["c"]}`},
+			`{"l":["a","c"]}`,
 		},
 		{
 			"only the removed values", `{"l":["a","b"]}`, `"remove":{"data.l":["a","x"]}`,
-			[]string{`"insert":{"data.l":["c"]}`}, `{"l":["b","c","a"]}`,
+			[]string{`"insert":{"data.l":["c"]}`},
+			`{"l":["b","c","a"]}`,
 		},
 		{"the order of a list", `{"l":[1,2,1]}`, `"remove":{"data.l":[1]}`, []string{`"set":{"a":1}`}, `{"a":1,"l":[1,2,1]}`},
 		{"a list that was set", `{"l":[]}`, `"insert":{"data.l":[1]}`, []string{`"set":{"l":[1,2]}`}, ``},

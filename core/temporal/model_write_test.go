@@ -92,7 +92,12 @@ func (m *undoModel) write() {
 				continue
 			}
 
-			items = append(items, pick(m, m.patch, m.modify, m.modify)(id, m.paths(request.actor)))
+			write := m.modify
+			if pick(m, true, false, false) {
+				write = m.patch
+			}
+
+			items = append(items, write(id, m.paths(request.actor)))
 			ids = append(ids, id)
 		}
 

@@ -56,7 +56,7 @@ func WrongTransfers(ops []history.Operation[BankCall, BankTotals]) (wrong []stri
 	for _, o := range ops {
 		request := o.Input.Undoes
 		if request == "" && !o.Input.IsMerged && o.Code == fault.ValidationFailed {
-			wrong = append(wrong, fmt.Sprintf("%s has passed its condition, but violates the contract", o.Request))
+			wrong = append(wrong, o.Request+" has passed its condition, but violates the contract")
 		}
 
 		if request != "" && isApplied(o) {

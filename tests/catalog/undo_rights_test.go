@@ -143,7 +143,9 @@ func (p *scenarioStore) undoRequest(as, id, more string) (out temporal.Outcome, 
 		return out, err
 	}
 
-	return out, op.Unmarshal(raw, &out)
+	err = op.Unmarshal(raw, &out)
+
+	return out, err
 }
 
 // by returns a step for another caller, with the same headers.

@@ -1,6 +1,7 @@
 package threeway_test
 
 import (
+	"bytes"
 	"encoding/json"
 	"math/rand/v2"
 	"testing"
@@ -59,7 +60,7 @@ func TestRebaseKeepsTheMergeAndDeltaItsBase(t *testing.T) {
 
 		got := threeway.DeltaOf(original, nextBase).Apply(original)
 		want := nextBase.Append(nil)
-		if string(got) != string(want) {
+		if !bytes.Equal(got, want) {
 			t.Fatalf("the delta from %s gives %s, want %s", original.Append(nil), got, want)
 		}
 	}
