@@ -48,7 +48,13 @@ func TestAnAgentWithHiddenFieldsProposesWhileOthersWork(t *testing.T) {
 				bot object.modify {"id":%[1]q,"add":{"data.n":1}} -> data.email=`, o.ID))
 		}
 
-		changes := itemsOf[branch.Change](t, s.Play(`ada environment.diff {"id":"$b","limit":500}`))
+		changes := itemsOf[branch.Change](t, s.Play(`ada environment.diff {"id":"$b","limit":200}`))
+		if len(tickets) > len(changes) {
+			rest := s.Play(`ada environment.diff {"id":"$b","limit":200} next=next_cursor
+				ada environment.diff {"id":"$b","limit":200,"cursor":"$next"}`)
+			changes = append(changes, itemsOf[branch.Change](t, rest)...)
+		}
+
 		for _, o := range tickets {
 			s.Play(fmt.Sprintf(`zoe object.patch {"id":%q,"patch":{"email":"newer","assignee":"zoe"}}`, o.ID))
 		}
