@@ -393,9 +393,9 @@ func TestFieldsNeedsTheRightToTheReverseChange(t *testing.T) {
 		c.revert(c.bob, ofRequest("hers"))
 		c.has(id, `{"n":0}`)
 
-		c.modify(c.bob, "his", id, `"set":{"n":2}`)
+		c.modify(c.bob, "own", id, `"set":{"n":2}`)
 		c.Call(c.ann, "scope.remove_member", `{"id":%q,"principal_id":%q}`, c.team, bobID)
-		c.refuses(fault.RollbackDenied, c.bob, "his")
+		c.refuses(fault.RollbackDenied, c.bob, "own")
 	})
 
 	c := newColleagues(t, testkit.At(t, 12))
