@@ -258,9 +258,13 @@ func TestHealedNodeElects(t *testing.T) {
 	if _, err := integrity.Heal(r.dir, nil, true); err != nil {
 		t.Fatal(err)
 	}
+
+	// The remaining node has no quorum, and may step down before stop returns.
 	w.stop(w.follower())
-	last := w.leader()
-	eventually(t, "one of three does not lead", func() bool { return !last.Status().Leading })
+	for _, last := range w.nodes {
+		eventually(t, "one of three does not lead", func() bool { return !last.Status().Leading })
+	}
+
 	again := w.startIn(r.name, r.dir, r.engine, 0, quick)
 	again.awaitReady()
 	if got := again.read(t, "k9"); got != "199" {
