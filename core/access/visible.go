@@ -164,10 +164,11 @@ func (w *objectIterator) Next() bool {
 		if len(shares) == 0 && w.sources.Len() == 0 {
 			return false
 		}
-		if w.seen == pageScan && !w.query.Unlimited {
+		if w.isPageFull() {
 			w.more = true
 			return false
 		}
+
 		w.seen++
 		state.Charge(w.view, decisionWork)
 		d := w.nextObject(shares)
@@ -177,7 +178,17 @@ func (w *objectIterator) Next() bool {
 		}
 		w.noteOmitted(&d, w.header)
 	}
+
 	return false
+}
+
+// isPageFull reports whether the iterator has read as many objects as its query allows.
+func (w *objectIterator) isPageFull() bool {
+	if w.query.FirstOnly {
+		return w.seen == 1
+	}
+
+	return w.seen == pageScan && !w.query.Unlimited
 }
 
 // nextObject removes the next object from all sources that contain it, and decides the access to it

@@ -103,6 +103,8 @@ func (c *checkRun) listed(principal urn.ID, o *objects.Header) bool {
 	if o.IsDraft() { // only the list of its branch has it
 		g.HomeID, g.Drafts = o.HomeID, true
 	}
+
+	g.FirstOnly = true // otherwise each hidden object would cost the decisions for the hidden ones after it
 	walk := c.v.Authorizer.Visible(c.v.View, g)
 	defer walk.Close()
 	return walk.Next() && walk.ID() == o.ID

@@ -45,6 +45,8 @@ type ObjectQuery struct {
 	After urn.ID
 	// Unlimited lifts the limit of work for one page, so that only the deadline of the call ends the iterator early.
 	Unlimited bool
+	// FirstOnly ends the page after the first object that the iterator reads, even if the principal cannot see it.
+	FirstOnly bool
 }
 
 // Homed selects objects by whether they were created in an environment and are still there.
