@@ -92,6 +92,23 @@ func orgCut(v state.View, org, principal urn.ID, at state.Time) string {
 	if org == "" {
 		return ""
 	}
+
+	if !state.IsBulk(v) {
+		return findOrgCut(v, org, principal, at)
+	}
+
+	return state.OncePerCommand(v, orgCutKey{org, principal, at}, func(v state.View) string {
+		return findOrgCut(v, org, principal, at)
+	})
+}
+
+// orgCutKey has the arguments of orgCut.
+type orgCutKey struct {
+	org, principal urn.ID
+	at             state.Time
+}
+
+func findOrgCut(v state.View, org, principal urn.ID, at state.Time) string {
 	h, ok := tenancy.Find(v, org)
 	switch {
 	case !ok || h.Archived:

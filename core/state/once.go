@@ -29,6 +29,16 @@ func OncePerCommand[Q comparable, A any](v View, question Q, answer func(v View)
 	return r.value.(A) // each question type has one answer type
 }
 
+// MarkBulk declares that the rest of the command makes similar access decisions for many records, so that caching their
+// parts pays. That changes its work, so a released command must not call it.
+func (tx *Tx) MarkBulk() { tx.batch.cache.isBulk = true }
+
+// IsBulk reports whether the command that reads the view has called MarkBulk.
+func IsBulk(v View) bool {
+	tx := v.command()
+	return tx != nil && tx.batch.cache.isBulk
+}
+
 // InCommand reports whether a command reads the view.
 func InCommand(v View) bool { return v.command() != nil }
 
@@ -51,6 +61,7 @@ type commandCache struct {
 	lengths map[uint16][]int
 	// computing is the innermost result whose function is running.
 	computing *cachedResult
+	isBulk    bool
 }
 
 type cachedResult struct {
@@ -73,6 +84,7 @@ func (c *commandCache) reset() {
 	clear(c.readers)
 	clear(c.lengths)
 	c.computing = nil
+	c.isBulk = false
 }
 
 // begin returns the empty result for a question, to which the following reads are attributed.

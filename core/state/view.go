@@ -67,6 +67,8 @@ type snapshot struct {
 	// tracker is set while Memoize computes a result.
 	tracker storage.ReadTracker
 	wired   *Wiring
+	// asksOnce is set by ForSingleUse.
+	asksOnce bool
 }
 
 // pastSnapshot is a snapshot of an earlier revision. Results are not cached for it.
@@ -118,10 +120,29 @@ func Memoize[Q comparable, A any](v View, question Q, answer func(v View) A) A {
 	if made, ok := r.LoadResult(asked); ok {
 		return made.(A) // each question type has one answer type
 	}
+
+	if s.asksOnce {
+		s.asksOnce = false
+		return answer(s)
+	}
+
 	notes := r.TrackReads()
 	made := answer(snapshot{r: notes, cache: notes, tracker: notes, wired: s.wired})
 	notes.StoreResult(asked, made)
 	return made
+}
+
+// ForSingleUse returns a view for which Memoize stores only nested results. A pass over many records would otherwise
+// fill the cache with results that it never reads again, and that slow down the garbage collector.
+func ForSingleUse(v View) View {
+	s, ok := v.(snapshot)
+	if !ok {
+		return v
+	}
+
+	s.asksOnce = true
+
+	return s
 }
 
 func (s snapshot) Revision() uint64 { return s.r.Revision() }
