@@ -64,7 +64,7 @@ release: ## build archives, bills of materials and checksums in bin/release
 	deploy/release.sh
 
 ci:
-	.ci/run
+	.ci/run all
 
 clean:
 	rm -rf bin

@@ -55,8 +55,13 @@ func afterOthers(t *testing.T) {
 }
 
 // startsNodes runs a test in parallel that starts its own nodes and does not call the shared cluster.
+// These tests take most of the time of the package, so plain .ci/run omits them.
 func startsNodes(t *testing.T) {
 	t.Helper()
+	if os.Getenv("TEST_WEIR_ONE_CLUSTER") != "" {
+		t.Skip("starts its own nodes, and TEST_WEIR_ONE_CLUSTER is set")
+	}
+
 	t.Parallel()
 	occupy(t, clusterSlots)
 }

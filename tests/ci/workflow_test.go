@@ -52,6 +52,6 @@ func TestWorkflowRunsAllDefaultParts(t *testing.T) {
 	slices.Sort(want)
 	slices.Sort(got)
 	if diff := cmp.Diff(want, got); diff != "" {
-		t.Errorf("the default parts of .ci/run (-) differ from the parts of the workflow (+):\n%s", diff)
+		t.Errorf("the parts of .ci/run all (-) differ from the parts of the workflow (+):\n%s", diff)
 	}
 }
