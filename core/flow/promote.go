@@ -185,7 +185,9 @@ func (in *PromoteInput) release(tx *op.Tx, e *environments.Environment, h *objec
 	if err := h.Promote(tx, in.ScopeID); err != nil {
 		return err
 	}
-	promotions.Put(tx.Tx, &promotion{ObjectID: id, By: tx.Caller.ID, ScopeID: in.ScopeID})
+
+	p := &promotion{ObjectID: id, By: tx.Caller.ID, ScopeID: in.ScopeID}
+	p.put(tx, h, e.ScopeID)
 	if in.ScopeID == "" {
 		return nil
 	}

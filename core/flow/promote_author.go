@@ -5,7 +5,6 @@ import (
 
 	"github.com/weir-store/weir/core/environments"
 	"github.com/weir-store/weir/core/fault"
-	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -28,21 +27,29 @@ func CheckReviewer(tx *op.Tx, id, scope urn.ID) error {
 	}
 
 	h, _ := objects.Find(tx, id)
-	if scope != "" {
-		if err := mayShareInto(tx, h, tenancy.ProjectInput{ID: scope, ObjectID: id}); err != nil {
-			return err
-		}
-
-		if err := tx.View().CheckEffect("projection", op.None, op.Object(id)); err != nil {
-			return err
-		}
-
-		if err := tenancy.CheckShareHooks(tx, scope, h); err != nil {
-			return err
-		}
+	if err := checkReviewerShare(tx, h, scope); err != nil {
+		return err
 	}
 
 	return tx.AttemptOrPreview(true, func() error { return h.PromoteFor(tx, h.OwnerID) })
+}
+
+// checkReviewerShare returns an error unless the caller could share an object of its own like h into a scope, which may
+// be empty.
+func checkReviewerShare(tx *op.Tx, h *objects.Header, scope urn.ID) error {
+	if scope == "" {
+		return nil
+	}
+
+	if err := mayShareInto(tx, h, tenancy.ProjectInput{ID: scope, ObjectID: h.ID}); err != nil {
+		return err
+	}
+
+	if err := tx.View().CheckEffect("projection", op.None, op.Object(h.ID)); err != nil {
+		return err
+	}
+
+	return tenancy.CheckShareHooks(tx, scope, h)
 }
 
 // PromoteForAuthor is PromoteObject with the creator of the object as its owner. CheckReviewer must have passed. The
@@ -50,7 +57,7 @@ func CheckReviewer(tx *op.Tx, id, scope urn.ID) error {
 func PromoteForAuthor(tx *op.Tx, e *environments.Environment, id, scope urn.ID, level string) error {
 	state.Charge(tx, promotionWork)
 	h, _ := objects.Find(tx, id)
-	err := asCreator(tx, h, func() error { return (&PromoteInput{ScopeID: scope, Level: level}).release(tx, e, h) })
+	err := h.AsAuthor(tx, func() error { return (&PromoteInput{ScopeID: scope, Level: level}).release(tx, e, h) })
 	if err != nil {
 		return withoutDetails(tx, err)
 	}
@@ -60,26 +67,36 @@ func PromoteForAuthor(tx *op.Tx, e *environments.Environment, id, scope urn.ID, 
 	return nil
 }
 
-// asCreator calls fn with the creator of an object as the caller, if that principal could create the object now.
-func asCreator(tx *op.Tx, h *objects.Header, fn func() error) error {
-	author, ok := identity.Find(tx, h.OwnerID)
-	if !ok || !identity.IsActive(tx, author.ID) {
-		return op.NotFound()
-	}
+var needsReview = fault.Reason("merge-redo-public",
+	"the object's scope is public, and an undo does not publish the object of another user; repeat the merge")
 
-	reviewer := tx.Caller
-	defer func() { tx.Caller = reviewer }()
-	tx.Caller = op.Caller{ID: author.ID, Kind: author.Kind}
-
-	if h.OrgID != "" && !tx.Authorizer.Belongs(tx, author.ID, h.OrgID, tx.Time()) {
-		return op.NotFound()
-	}
-
-	if err := tx.CheckRules("create", op.NewObject(h.Type)); err != nil {
+// repeatForAuthor checks a rollback that repeats an undone merge with keep_authors, with the rights of both principals.
+// The rollback then moves the object, and restores its share.
+func repeatForAuthor(tx *op.Tx, merged *objects.Handover, id urn.ID) error {
+	state.Charge(tx, 2*promotionWork)
+	h, _ := objects.Find(tx, id)
+	if err := checkReviewerShare(tx, h, merged.ScopeID); err != nil {
 		return err
 	}
 
-	return fn()
+	if tenancy.PublicOf(tx, merged.ScopeID) != nil {
+		return fault.New(fault.PreconditionFailed, "%s", needsReview)
+	}
+
+	asAuthor := func() error {
+		if err := h.PromoteAgain(tx); err != nil || merged.ScopeID == "" {
+			return err
+		}
+
+		return mayShareInto(tx, h, tenancy.ProjectInput{ID: merged.ScopeID, ObjectID: id})
+	}
+	if err := tx.AttemptOrPreview(true, func() error { return h.AsAuthor(tx, asAuthor) }); err != nil {
+		return withoutDetails(tx, err)
+	}
+
+	objects.NoteHandover(tx, id, merged.HomeID, merged.ScopeID)
+
+	return nil
 }
 
 // withoutDetails replaces a refusal of the author, which can name rules and objects that the reviewer may not see.

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules"
@@ -20,6 +21,28 @@ type promotion struct {
 	ObjectID urn.ID `cbor:"1,keyasint"`
 	By       urn.ID `cbor:"2,keyasint"`
 	ScopeID  urn.ID `cbor:"3,keyasint,omitempty"`
+	// Version and FilesVersion describe an object as it has left a branch, from feature.ReviewedMerges.
+	Version      uint64 `cbor:"4,keyasint,omitempty"`
+	FilesVersion uint64 `cbor:"5,keyasint,omitempty"`
+}
+
+// put stores the promotion of an object from a home.
+func (p *promotion) put(tx *op.Tx, h *objects.Header, home urn.ID) {
+	if home.IsBranch() && feature.ReviewedMerges.Enabled(tx) {
+		p.Version = h.Version
+		p.FilesVersion = h.FilesVersion
+	}
+
+	promotions.Put(tx.Tx, p)
+}
+
+// noteLiveChanges makes the caller an author of an object that it returns to a branch with later changes. Otherwise a
+// merge with keep_authors would attribute them to the creator.
+func (p *promotion) noteLiveChanges(tx *op.Tx, h *objects.Header, home urn.ID) {
+	isChanged := h.Version != p.Version || h.FilesVersion != p.FilesVersion
+	if isChanged && home.IsBranch() && feature.ReviewedMerges.Enabled(tx) {
+		objects.NoteAuthor(tx, h)
+	}
 }
 
 var promotions = state.TableOn(key.Declare(key.Space{ID: 0xE208, Layer: "flow", Name: "promotion"}), func(p *promotion) []any { return []any{p.ObjectID} })
@@ -38,9 +61,12 @@ func RevertMove(tx *op.Tx, h, was *objects.Header) error {
 	return demote(tx, h, was.HomeID)
 }
 
-// promoteAgain checks a rollback that takes an object out of its environment. Like a promotion, it makes only the caller the owner.
+// promoteAgain checks a rollback that takes an object out of its environment.
+// Like a promotion, it makes only the caller the owner, unless it repeats the caller's merge with keep_authors.
 func promoteAgain(tx *op.Tx, h, was *objects.Header) error {
-	if was.OwnerID != tx.Caller.ID {
+	merged := objects.UndoneHandover(tx, h)
+	forAuthor := merged != nil && merged.OwnerID == was.OwnerID
+	if was.OwnerID != tx.Caller.ID && !forAuthor {
 		return fault.New(fault.PreconditionFailed, "%s", otherOwner)
 	}
 	if err := tx.RequireLevel(objects.ActionPromote, op.Admin, op.Scope(h.HomeID)); err != nil {
@@ -49,9 +75,16 @@ func promoteAgain(tx *op.Tx, h, was *objects.Header) error {
 	if err := op.Require(Promote.Operation, tx.View(), PromoteInput{}); err != nil {
 		return err
 	}
+
+	if forAuthor {
+		if err := repeatForAuthor(tx, merged, h.ID); err != nil {
+			return err
+		}
+	}
+
 	p, _ := promotions.Find(tx, h.ID)
-	p.By = tx.Caller.ID
-	promotions.Put(tx.Tx, p)
+	p.By = was.OwnerID
+	p.put(tx, h, h.HomeID)
 	return tx.CheckRules(objects.ActionPromote, op.Object(h.ID))
 }
 
@@ -82,6 +115,7 @@ func demote(tx *op.Tx, h *objects.Header, home urn.ID) error {
 		return err
 	}
 
+	p.noteLiveChanges(tx, h, home)
 	objects.EndHandover(tx, h.ID)
 	tenancy.UnprojectAll(tx, h.ID, "", 1)
 	return nil

@@ -28,7 +28,7 @@ func shareExaminers() []op.Examiner {
 		op.Examine(objects.CreateMany, ofCreateMany).If("scope_id", mayCreatePersonal),
 		op.Examine(portable.Upsert, ofUpsertedData).If("", mayExamineUpsert),
 		op.Examine(portable.Import, ofImportedData).If("", mayExamineImport),
-		op.Examine(flow.Promote, ofPromote).If("scope_id", mayPromotePersonal),
+		op.Examine(flow.Promote, ofPromote).If("", mayExaminePromote),
 		op.Examine(branch.Merge, ofMerge),
 		op.Examine(environments.Create, ofEnvironment).If("object_ids", namesNoOrg),
 		op.Examine(temporal.Create, ofRollbackCreate).If("", mayExamineRollbackCreate),
@@ -69,6 +69,10 @@ func mayProjectPersonal(call op.Applied) bool {
 	return !slices.ContainsFunc(call.Earlier, func(output []byte) bool {
 		return string(canon.Peek(output, "id")) == quoted && canon.Peek(output, "org_id") != nil
 	})
+}
+
+func mayExaminePromote(call op.Applied) bool {
+	return call.ID("id").IsBranch() || (call.ID("scope_id") != "" && mayPromotePersonal(call))
 }
 
 func mayPromotePersonal(call op.Applied) bool {
@@ -162,7 +166,7 @@ func ofPromote(v *op.View, in flow.PromoteInput, out flow.Promotions) []finding 
 		}
 	}
 
-	return ofShares(v, in.ScopeID, "/scope_id", promoted...)
+	return append(ofShares(v, in.ScopeID, "/scope_id", promoted...), ofProposedScopes(v, in, promoted)...)
 }
 
 func ofMerge(v *op.View, in branch.MergeInput, out branch.Merged) []finding {
@@ -178,7 +182,7 @@ func ofMerge(v *op.View, in branch.MergeInput, out branch.Merged) []finding {
 		found = append(found, ofShares(v, scope, "/scope_id", created[scope]...)...)
 	}
 
-	return slices.Concat(found, ofMergedDeletions(v, out), ofSplitCommands(v, in, out))
+	return slices.Concat(found, ofMergedDeletions(v, out), ofSplitCommands(v, in, out), ofUncheckedCascades(out))
 }
 
 func ofEnvironment(v *op.View, in environments.CreateInput, out environments.Environment) []finding {

@@ -28,8 +28,8 @@ var authorships = state.TableOn(key.Declare(key.Space{ID: 0xE20C, Layer: "enviro
 // MaxAuthors is the number of authors that a review and a merged version name.
 const MaxAuthors = 100
 
-// noteAuthor adds the caller to the authors of an object in a branch, or of the parent of a file.
-func noteAuthor(tx *op.Tx, h *Header) {
+// NoteAuthor adds the caller to the authors of an object in a branch, or of the parent of a file.
+func NoteAuthor(tx *op.Tx, h *Header) {
 	a := &authorship{cmp.Or(h.ParentID, h.ID), Author{PrincipalID: tx.Caller.ID, ActorID: tx.Delegate()}}
 	state.Charge(tx, state.RecordWork)
 	if _, known := authorships.Find(tx, a.ObjectID, string(a.Author.PrincipalID), string(a.Author.ActorID)); !known {

@@ -171,10 +171,15 @@ func (x *Version) EncodeRow() []byte {
 		w.Field(16)
 		w.Encoded = append(w.Encoded, state.MustMarshal(&x.Proposed)...)
 	}
+	if len(x.Reverts) > 0 {
+		w.Field(17)
+		w.Encoded = append(w.Encoded, state.MustMarshal(x.Reverts)...)
+	}
 	return w.Encoded
 }
 
-// DecodeRow implements state.RowDecoder. It leaves merged, proposed and cold versions and sealed files to Unmarshal.
+// DecodeRow implements state.RowDecoder. It leaves merged and cold versions, sealed files and the members for branches
+// to Unmarshal.
 func (x *Version) DecodeRow(b []byte) bool {
 	r := state.NewMemberReader(b)
 	r.Fields(func(number uint64) {

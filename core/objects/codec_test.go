@@ -41,6 +41,7 @@ func TestVersionDecodesLikeUnmarshal(t *testing.T) {
 		x.CreatedAt = max(x.CreatedAt, 0)
 		x.Merged = nil
 		x.Proposed = objects.Proposed{}
+		x.Reverts = nil
 		x.Body.Cold = nil
 		x.Body.File = nil
 		x.Body.Bytes = append([]byte{}, x.Body.Bytes...)

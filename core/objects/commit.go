@@ -279,8 +279,13 @@ func (c *Mutation) storeVersion(tx *op.Tx) {
 	if c.rollsBack() && c.from != nil && c.from.ObjectID == h.ID && feature.FieldUndo.Enabled(tx) {
 		x.Copies = c.from.Number
 	}
+	if c.revert != nil && h.HomeID.IsBranch() {
+		undone := c.revert.whollyUndone(tx)
+		x.Reverts = undone[:min(len(undone), maxWrites)]
+	}
 	if x.Origin != OriginImport && feature.StoredBytes.Enabled(tx) {
-		h.Earlier, h.Bytes = h.Unsummed(), h.Bytes+x.Size
+		h.Earlier = h.Unsummed()
+		h.Bytes += x.Size + h.sizeOfNotes(x)
 	}
 	h.Version, h.UpdatedAt = h.Version+1, tx.Time()
 	x.ObjectID, x.Number, x.CreatedAt = h.ID, h.Version, h.UpdatedAt

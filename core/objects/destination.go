@@ -3,6 +3,7 @@ package objects
 import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/feature"
+	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects/change"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -29,6 +30,18 @@ type Handover struct {
 	ScopeID      urn.ID `cbor:"4,keyasint,omitempty"`
 	Version      uint64 `cbor:"5,keyasint"`
 	FilesVersion uint64 `cbor:"6,keyasint,omitempty"`
+	// Undone reports that the object has returned to its branch.
+	Undone bool `cbor:"7,keyasint,omitempty"`
+}
+
+// isBy reports whether a caller is the reviewer, and does not act through an agent or an impersonation.
+func (was *Handover) isBy(c *op.Caller) bool {
+	return was != nil && was.ReviewerID == c.ID && c.Actor() == c.ID
+}
+
+// describes reports whether an object still has the merged owner and content.
+func (was *Handover) describes(h *Header) bool {
+	return h.OwnerID == was.OwnerID && h.Version == was.Version && h.FilesVersion == was.FilesVersion
 }
 
 var destinations = state.TableOn(
@@ -66,7 +79,7 @@ func NoteHandover(tx *op.Tx, id, home, scope urn.ID) {
 func EndHandover(tx *op.Tx, id urn.ID) {
 	if d, ok := destinations.Find(tx, id); ok && d.Handover != nil {
 		state.Charge(tx, state.RecordWork)
-		d.Handover = nil
+		d.Handover.Undone = true
 		destinations.Put(tx.Tx, d)
 	}
 }
@@ -75,14 +88,14 @@ func EndHandover(tx *op.Tx, id urn.ID) {
 // the object has changed since, or if the caller has lost its access to both the object and the branch.
 func ReversibleHandover(v *op.View, id urn.ID) *Handover {
 	d, ok := destinations.Find(v.Now, id)
-	if !ok || d.Handover == nil || d.Handover.ReviewerID != v.Caller.ID || v.Caller.Actor() != v.Caller.ID {
+	if !ok || !d.Handover.isBy(&v.Caller) || d.Handover.Undone {
 		return nil
 	}
 
 	state.Charge(v.Now, 2*state.RecordWork)
 	was := d.Handover
 	h, _ := Find(v.Now, id)
-	if h.HomeID != "" || h.OwnerID != was.OwnerID || h.Version != was.Version || h.FilesVersion != was.FilesVersion {
+	if h.HomeID != "" || !was.describes(h) {
 		return nil
 	}
 
@@ -95,6 +108,57 @@ func ReversibleHandover(v *op.View, id urn.ID) *Handover {
 	}
 
 	return nil
+}
+
+// UndoneHandover returns the undone merge by which the caller had left an object of a branch to its author; nil if
+// there is none, or if the object has changed since.
+func UndoneHandover(tx *op.Tx, h *Header) *Handover {
+	d, ok := destinations.Find(tx, h.ID)
+	if !ok || !d.Handover.isBy(&tx.Caller) || !d.Handover.Undone || !d.Handover.describes(h) {
+		return nil
+	}
+
+	return d.Handover
+}
+
+// HasHandedOver reports whether the caller has merged an object into a scope for the principal that owns it now.
+func HasHandedOver(tx *op.Tx, h *Header, scope urn.ID) bool {
+	d, ok := destinations.Find(tx, h.ID)
+	if !ok || !d.Handover.isBy(&tx.Caller) || d.Handover.Undone {
+		return false
+	}
+
+	return d.Handover.OwnerID == h.OwnerID && d.Handover.ScopeID == scope
+}
+
+// PromoteAgain clears the home of an object as a rollback does, for a preview with the rights of its author.
+func (h *Header) PromoteAgain(tx *op.Tx) error {
+	c := changeOf(h, change.Rollback, change.Enter)
+	h.HomeID = ""
+
+	return commit(tx, c)
+}
+
+// AsAuthor calls fn with the owner of an object as the caller, if that principal could create the object now.
+func (h *Header) AsAuthor(tx *op.Tx, fn func() error) error {
+	author, ok := identity.Find(tx, h.OwnerID)
+	if !ok || !identity.IsActive(tx, author.ID) {
+		return op.NotFound()
+	}
+
+	reviewer := tx.Caller
+	defer func() { tx.Caller = reviewer }()
+	tx.Caller = op.Caller{ID: author.ID, Kind: author.Kind}
+
+	if h.OrgID != "" && !tx.Authorizer.Belongs(tx, author.ID, h.OrgID, tx.Time()) {
+		return op.NotFound()
+	}
+
+	if err := tx.CheckRules("create", op.NewObject(h.Type)); err != nil {
+		return err
+	}
+
+	return fn()
 }
 
 // ProposeShare stores the scope that a new object of a branch gets at its merge. Wiring.MayShare must have passed.
@@ -110,7 +174,7 @@ func ProposeShare(tx *op.Tx, id, scope urn.ID, level string) error {
 	return nil
 }
 
-// returnsToBranch reports whether a change in a branch undoes a merge, which does not make its caller an author.
+// returnsToBranch reports whether a change in a branch undoes a merge. That alone does not make its caller an author.
 func (c *Mutation) returnsToBranch(tx *op.Tx) bool {
 	return c.rollsBack() && c.Before.HomeID == "" && feature.ReviewedMerges.Enabled(tx)
 }

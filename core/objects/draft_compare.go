@@ -45,7 +45,10 @@ func (h *Header) CompareNew(v *op.View) (Comparison, error) {
 	if out.Err != nil {
 		return Comparison{}, out.Err
 	}
-	return Comparison{DiffOutput: compareData(nil, out.Data, out.Mask), Conflicts: []Conflict{}, Hidden: out.Mask != nil}, nil
+
+	hidden, err := h.hasHiddenValues(v, out.Mask)
+
+	return Comparison{DiffOutput: compareData(nil, out.Data, out.Mask), Conflicts: []Conflict{}, Hidden: hidden}, err
 }
 
 // CompareDraft returns the comparison for an open draft that the caller reads, and false if the draft equals its base
@@ -212,4 +215,11 @@ func (m *mergedData) isHiddenBy(mask *redaction.Mask) bool {
 	}
 	return slices.ContainsFunc(threeway.Changes(m.base, m.draft), mask.Affects) ||
 		slices.ContainsFunc(m.conflicts, func(c threeway.Conflict) bool { return mask.Affects(c.Path) })
+}
+
+// RoundedSize returns a size for a caller with hidden paths, to which the exact one would reveal their length.
+func RoundedSize(size uint64) uint64 {
+	const block = 4 << 10
+
+	return (size/block + 1) * block
 }

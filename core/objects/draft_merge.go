@@ -5,6 +5,7 @@ import (
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects/change"
 	"github.com/weir-store/weir/core/objects/threeway"
 	"github.com/weir-store/weir/core/op"
@@ -267,6 +268,12 @@ func (m *Merge) patch(tx *op.Tx) (*op.Text, error) {
 	if v := tx.View(); MayRead(v, m.original.ID) && v.Mask(m.original.ID) == nil {
 		return nil, nil
 	}
+
+	if feature.DraftUpdates.Enabled(tx) {
+		return patchBetween(m.live, m.content)
+	}
+
+	// At earlier levels, a null in the changes makes the patch name all paths.
 	patch, err := Derive([]string{"merge patch"}, func(texts [][]byte) ([]byte, error) {
 		if patch, ok := canon.MergePatch(parseContent(texts[0]), parseContent(texts[1])); ok {
 			return patch.Append(nil), nil

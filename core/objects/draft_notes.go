@@ -50,6 +50,16 @@ const (
 	maxConditionBytes = 32 << 10
 )
 
+// sizeOfNotes returns the stored bytes of a version besides its data. Each write to a draft stores all notes again, so
+// they can be much larger than the data. Versions have notes from feature.DraftUpdates.
+func (h *Header) sizeOfNotes(x *Version) uint64 {
+	if !h.IsDraft() {
+		return 0
+	}
+
+	return uint64(len(x.Edit))
+}
+
 func fitsIn(limit int, part any) bool { return len(state.MustMarshal(part)) <= limit }
 
 // pathSet is a sorted list of paths in the data.
@@ -107,7 +117,7 @@ func versionsOf(v state.View, draft *Header) draftVersions {
 
 // versionsAt is versionsOf for the time at which a version was the newest.
 func versionsAt(v state.View, draft *Header, n uint64) draftVersions {
-	all := draftVersions{newest: neededVersion(v, draft.ID, n)}
+	all := draftVersions{newest: versionOf(v, draft, n)}
 	proposed := all.newest.Proposed
 	all.followed = neededVersion(v, draft.OriginalID, max(proposed.Follows, draft.BaseVersion))
 	if proposed.NotesIn != 0 {
@@ -117,11 +127,11 @@ func versionsAt(v state.View, draft *Header, n uint64) draftVersions {
 	return all
 }
 
-// neededVersion returns a version that a draft refers to.
+// neededVersion returns a version that must exist.
 func neededVersion(v state.View, id urn.ID, n uint64) *Version {
 	x, ok := FindVersion(v, id, n)
 	if !ok {
-		panic(state.Damaged(fmt.Errorf("objects: a draft needs the missing version %d of %s", n, id)))
+		panic(state.Damaged(fmt.Errorf("objects: %s lacks version %d", id, n)))
 	}
 
 	return x

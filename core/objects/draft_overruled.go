@@ -50,12 +50,7 @@ func (h *Header) OutcomesAgainst(v *op.View, live uint64, writes []*Version) (ma
 
 // pathsChangedBy returns the paths at which a version of a draft differs from the data before it.
 func (h *Header) pathsChangedBy(v *op.View, x *Version) ([][]string, error) {
-	previous := baseOf(v, h)
-	if x.Number > 1 {
-		previous = neededVersion(v, h.ID, x.Number-1)
-	}
-
-	before, _, err := previous.OpenUnmasked(v)
+	before, _, err := versionOf(v, h, x.Number-1).OpenUnmasked(v)
 	if err != nil {
 		return nil, err
 	}

@@ -100,7 +100,7 @@ func (c *Mutation) recordWithNotes(tx *op.Tx, all draftVersions, reverted revert
 		patch = *c.Patch // only a call that names its paths has a takeover
 	}
 
-	about := []string{"draft notes", strconv.FormatBool(r.names)}
+	about := []string{"draft notes", strconv.FormatBool(c.request != nil)}
 	for _, mask := range reverted.masks {
 		about = append(about, "mask", mask.Encode())
 	}
@@ -139,7 +139,7 @@ func (c *Mutation) recordWithNotes(tx *op.Tx, all draftVersions, reverted revert
 
 		w.updateStepped()
 		w.revertNotes(texts[8:], reverted.masks)
-		if r.names {
+		if c.request != nil {
 			w.updateBase(texts[6])
 		}
 

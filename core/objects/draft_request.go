@@ -15,8 +15,8 @@ type draftRequest struct {
 	read *Header
 	// follows is the version of the original that the draft had taken over then.
 	follows uint64
-	// names reports that the call names the paths that it sets, and tests that it has a condition.
-	names, tests bool
+	// tests reports that the call has a condition.
+	tests bool
 	// seen is the version that the caller has stated, if a takeover has followed it.
 	seen *Version
 	// starts reports that the branch has no draft yet, and behind that the draft lacks changes of its original.
@@ -38,7 +38,7 @@ func (h *Header) beginRequest(tx *op.Tx, names bool, stated uint64) (*Header, *d
 		return h, nil, nil
 	}
 
-	r := &draftRequest{read: new(*h), names: names}
+	r := &draftRequest{read: new(*h)}
 	draft := h
 	if isOutside {
 		draft = h.draft
@@ -54,9 +54,10 @@ func (h *Header) beginRequest(tx *op.Tx, names bool, stated uint64) (*Header, *d
 	newest := current(tx, draft)
 	original, _ := Find(tx, draft.OriginalID)
 	r.follows = max(newest.Proposed.Follows, draft.BaseVersion)
-	r.behind = original.Lifecycle == Active && original.Version != r.follows
-	if !r.behind || !names {
-		return h, r, nil
+
+	var err error
+	if r.behind, err = draft.isBehind(tx, original); err != nil || !r.behind || !names {
+		return h, r, err
 	}
 
 	draft = new(*draft)

@@ -1,6 +1,7 @@
 package objects
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/weir-store/weir/core/canon"
@@ -8,7 +9,61 @@ import (
 	"github.com/weir-store/weir/core/objects/threeway"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules/redaction"
+	"github.com/weir-store/weir/core/state"
 )
+
+func (r *Revert) isOpenDraft() bool { return r.header.IsDraft() && !r.IsDeleted() }
+
+// revertsFirstWrite reports whether the plan has the data of an open draft without the write that has started it.
+func (r *Revert) revertsFirstWrite() bool { return r.isOpenDraft() && slices.Contains(r.versions, 1) }
+
+// SettleDraft corrects the plan for a draft that has later changes than the reverted ones. While one of its writes
+// stays, the undo of the first one is an update. If none stays, the draft ends, provided that mayEnd returns true.
+func (r *Revert) SettleDraft(v state.View, mayEnd func() bool) {
+	if !r.isOpenDraft() || len(r.versions) == 0 {
+		return
+	}
+
+	writes, more := r.header.writesWithout(v, r.whollyUndone(v))
+	r.isEmptied = len(writes) == 0 && !more && (r.isUncreated || mayEnd())
+	if r.isEmptied || r.revertsFirstWrite() {
+		r.isUncreated = r.isEmptied
+		r.target.deleted = r.isEmptied
+	}
+}
+
+// whollyUndone returns the versions that Header.Writes ignores after the revert.
+func (r *Revert) whollyUndone(v state.View) (numbers []uint64) {
+	if !r.LeavesHidden {
+		return r.versions
+	}
+
+	if !r.revertsUndo {
+		return nil
+	}
+
+	// The writes behind a chain of undos may be partly in effect, so none of these undos counts. Takeovers can double
+	// the versions that Writes reads.
+	chain := slices.Clone(r.versions)
+	copied := r.header.Version
+	for n := r.header.Version; n > 0 && r.header.Version-n < 2*maxWrites; n-- {
+		x := versionOf(v, r.header, n)
+		state.ChargeExempt(v, state.RecordWork+int(x.Size/8))
+		if x.isUndo() && (n > copied || slices.Contains(chain, n)) {
+			numbers = append(numbers, n)
+			chain = append(chain, x.Reverts...)
+			copied = min(copied, cmp.Or(x.Copies, copied))
+		}
+	}
+
+	return numbers
+}
+
+// isUndo reports whether a version of an object in a branch cancels earlier ones.
+func (x *Version) isUndo() bool { return len(x.Reverts) > 0 || x.Copies != 0 }
+
+// IsEmptied reports whether the revert ends a draft all of whose writes are undone.
+func (r *Revert) IsEmptied() bool { return r.isEmptied }
 
 // revertedNotes are the versions of a draft that an undo by field reverts, as far as they have changed its notes or
 // its base. The undo reverts these changes too, or it would leave conditions and proposals that no write has made.

@@ -13,6 +13,54 @@ import (
 // reasonRebased is the reason of the version of a takeover.
 const reasonRebased = "updated from the original"
 
+// isBehind reports whether a takeover may change a draft. Even if it has followed the newest version of its original,
+// it lacks the values of the paths that conflicted then, and have since returned to their base. Only the paths that the
+// caller reads decide that.
+func (h *Header) isBehind(tx *op.Tx, original *Header) (bool, error) {
+	follows := current(tx, h).Proposed.Follows
+	switch {
+	case original.Lifecycle != Active:
+		return false, nil
+	case original.Version != max(follows, h.BaseVersion):
+		return true, nil
+	case follows == 0:
+		return false, nil
+	case !MayRead(tx.View(), h.ID):
+		return true, nil
+	}
+
+	all := versionsOf(tx, h)
+	mask := tx.View().Mask(h.ID)
+	renamed, about := h.renamedInTakeover(tx, original, all)
+	lacksValues := func(texts [][]byte) bool {
+		c := draftContentOf(texts)
+		if len(c.notes.Base) == 0 {
+			return false
+		}
+
+		draft := parseContent(mask.Omit(c.draft))
+		_, next := threeway.Rebase(renamed, parseContent(mask.Omit(c.base)), draft, parseContent(mask.Omit(c.live)))
+
+		return !next.Equal(draft)
+	}
+
+	return Holds(tx, append(about, "behind", mask.Encode()), lacksValues, all.texts(tx, all.followed)...)
+}
+
+// renamedInTakeover returns the renamed fields that a takeover follows and the name of its questions, and charges the
+// work on these fields.
+func (h *Header) renamedInTakeover(tx *op.Tx, original *Header, all draftVersions) (rename.Fields, []string) {
+	renamed := h.renamedInMerge(tx.View(), original)
+	about := []string{"takeover"}
+	for _, field := range renamed {
+		about = append(about, field.Key())
+		size := chargedBlock + all.followed.Size + all.newest.Size + current(tx, original).Size
+		lookUpWork.Charge(tx, size*uint64(len(renamed)))
+	}
+
+	return renamed, about
+}
+
 // takeOver writes a version of a draft that has the original's changes of the paths which the draft has not changed.
 // It returns false, and writes nothing, if the result would be too large.
 //
@@ -25,12 +73,7 @@ func (h *Header) takeOver(tx *op.Tx, original *Header) (done bool, err error) {
 
 	all := versionsOf(tx, h)
 	live := current(tx, original)
-	renamed := h.renamedInMerge(tx.View(), original)
-	about := []string{"takeover"}
-	for _, field := range renamed {
-		about = append(about, field.Key())
-		lookUpWork.Charge(tx, (chargedBlock+all.followed.Size+all.newest.Size+live.Size)*uint64(len(renamed)))
-	}
+	renamed, about := h.renamedInTakeover(tx, original, all)
 
 	var result *rebased
 	rebase := func(texts [][]byte) *rebased {

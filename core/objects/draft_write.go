@@ -160,7 +160,7 @@ func (c *Mutation) storeInBranch(tx *op.Tx) {
 		setDrafts(tx, h.HomeID, CountDrafts(tx, h.HomeID)+1)
 	}
 	if c.Path != change.Cleanup && c.Path != change.Cascade && !c.returnsToBranch(tx) {
-		noteAuthor(tx, c.After)
+		NoteAuthor(tx, c.After)
 	}
 }
 

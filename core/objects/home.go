@@ -107,7 +107,7 @@ func (h *Header) Promote(tx *op.Tx, scope urn.ID) error {
 	if h.IsDraft() {
 		return IsDraftError()
 	}
-	if err := tx.View().RequireUnredacted(ActionPromote, h.ID); err != nil {
+	if err := h.requireShown(tx, ActionPromote, h.HomeID.IsBranch()); err != nil {
 		return err
 	}
 	c := changeOf(h, change.Promotion, change.Enter)

@@ -115,6 +115,8 @@ type Version struct {
 	Copies uint64 `cbor:"15,keyasint,omitempty"`
 	// Proposed is set for a version of a draft, from feature.DraftUpdates.
 	Proposed Proposed `cbor:"16,keyasint,omitzero"`
+	// Reverts has the newest versions that an undo by field has reverted with this one, for an object in a branch.
+	Reverts []uint64 `cbor:"17,keyasint,omitempty"`
 }
 
 // Body is the content of a version, separate from its properties so that it can be

@@ -11,7 +11,8 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
-// The limits of Writes: the number of versions that it reads, and the size at which it ends.
+// The limits of Writes: the number of versions that it reads, and the size at which it ends. Takeovers do not count,
+// since each precedes another version.
 const (
 	maxWrites     = 20
 	maxWriteBytes = 512 << 10
@@ -20,14 +21,33 @@ const (
 // maxReason is the length of a reason in bytes.
 const maxReason = 1024
 
-// Writes returns the newest versions that authors have written to an object of a branch, the oldest first, and whether
-// it may have earlier ones.
-func (h *Header) Writes(v state.View) (writes []*Version, more bool) {
+// Writes returns the newest versions that authors have written to an object of a branch and that are not undone, the
+// oldest first, and whether it may have earlier ones.
+func (h *Header) Writes(v state.View) (writes []*Version, more bool) { return h.writesWithout(v, nil) }
+
+// writesWithout is Writes after the undo of some further versions.
+func (h *Header) writesWithout(v state.View, undone []uint64) (writes []*Version, more bool) {
 	n := h.Version
-	for size := uint64(0); n > 0 && h.Version-n < maxWrites && size < maxWriteBytes; n-- {
-		x, _ := FindVersion(v, h.ID, n)
-		size += x.Size
+	count := 0
+	for size := uint64(0); n > 0 && count < maxWrites && size < maxWriteBytes; {
+		x := versionOf(v, h, n)
 		state.ChargeExempt(v, state.RecordWork+int(x.Size/8)) // a merge that fits must not depend on the history
+		n--
+		if x.Origin == OriginRebase {
+			continue
+		}
+
+		count++
+		size += x.Size
+		if slices.Contains(undone, x.Number) {
+			continue
+		}
+
+		undone = append(slices.Clip(undone), x.Reverts...)
+		if x.Copies != 0 {
+			n = x.Copies
+		}
+
 		if x.Origin == OriginWrite || x.Origin == OriginRestore {
 			writes = append(writes, x)
 		}

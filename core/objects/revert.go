@@ -2,7 +2,6 @@ package objects
 
 import (
 	"bytes"
-	"fmt"
 	"slices"
 
 	"github.com/weir-store/weir/core/op"
@@ -16,6 +15,10 @@ import (
 type Revert struct {
 	// KeepsOwner is set if the undo ignores transfers.
 	KeepsOwner bool
+	// LeavesHidden is set if the reverted changes may remain at hidden paths.
+	LeavesHidden bool
+	// WasSettled is Settled of the previous undo of the object.
+	WasSettled Settled
 	// header is the object before the undo.
 	header *Header
 	// masks hide paths from the caller as a reader or as a writer.
@@ -25,8 +28,13 @@ type Revert struct {
 	// The rest is set by PlanReverts. target is the standing after the undo, and versions are the reverted ones.
 	target   standing
 	versions []uint64
+	settled  Settled
 	// isUncreated reports that the creation is undone, so that the data do not matter.
 	isUncreated bool
+	// revertsUndo reports that one of the versions is an undo.
+	revertsUndo bool
+	// isEmptied reports that SettleDraft has found no write that stays.
+	isEmptied bool
 	// data and record are the new content and its encoded edit.Record, and live is the content that they replace.
 	data, record, live op.Text
 }
@@ -56,6 +64,9 @@ func masksOf(v *op.View, h *Header) (masks []*redaction.Mask) {
 // IsMasked reports whether paths of the object are hidden from the caller.
 func (r *Revert) IsMasked() bool { return len(r.masks) > 0 }
 
+// Settled returns the settled part of the object after the undo.
+func (r *Revert) Settled() Settled { return r.settled }
+
 // IsDeleted reports whether the object is deleted before the undo.
 func (r *Revert) IsDeleted() bool { return r.header.Lifecycle != Active }
 
@@ -78,9 +89,18 @@ func standingOf(h *Header) standing {
 	return standing{deleted: h.Lifecycle != Active, marked: h.Deletes, owner: h.OwnerID, home: h.HomeID}
 }
 
+// standingParts is the number of members of a standing.
+const standingParts = 4
+
+// differences reports for each member whether another standing differs. Stored rows depend on the order.
+func (s standing) differences(other standing) [standingParts]bool {
+	return [...]bool{s.deleted != other.deleted, s.marked != other.marked, s.owner != other.owner, s.home != other.home}
+}
+
 // RevertedChange is the effect of one command on one object.
 type RevertedChange struct {
 	object        *Revert
+	revision      uint64
 	before, after standing
 	creates       bool
 	// version is the newest version after the change. versions are the ones to revert, newest first.
@@ -91,14 +111,19 @@ type RevertedChange struct {
 // revertWork is the price of reverting a version, without its content.
 const revertWork = 6 * state.RecordWork
 
-// Change returns the change between two headers of the object. before is nil for its creation. With keepsHolder, the
-// revert keeps the owner and the home.
-func (r *Revert) Change(v state.View, before, after *Header, keepsHolder bool) RevertedChange {
-	c := RevertedChange{object: r, after: standingOf(after), version: after.Version, creates: before == nil}
+// Change returns the change at a revision between two headers of the object. before is nil for its creation. With
+// keepsHolder, the revert keeps the owner and the home.
+func (r *Revert) Change(v state.View, revision uint64, before, after *Header, keepsHolder bool) RevertedChange {
+	c := RevertedChange{object: r, revision: revision, after: standingOf(after), version: after.Version}
+	c.creates = before == nil
 	ReadWork.Charge(v, 2*current(v, r.header).Size)
 	if c.creates {
 		c.before = c.after
 		c.before.deleted = true
+		if r.isOpenDraft() && r.header.Version > after.Version { // SettleDraft may keep the draft
+			c.before.marked = false
+			c.addVersions(v, 0)
+		}
 
 		return c
 	}
@@ -109,7 +134,15 @@ func (r *Revert) Change(v state.View, before, after *Header, keepsHolder bool) R
 		c.before.home = c.after.home
 	}
 
-	for number := after.Version; number > before.Version; number-- {
+	c.addVersions(v, before.Version)
+
+	return c
+}
+
+// addVersions adds the versions of the change, which follow a number.
+func (c *RevertedChange) addVersions(v state.View, since uint64) {
+	r := c.object
+	for number := c.version; number > since; number-- {
 		state.Charge(v, revertWork)
 		x := versionOf(v, r.header, number)
 		previous := versionOf(v, r.header, number-1)
@@ -125,8 +158,6 @@ func (r *Revert) Change(v state.View, before, after *Header, keepsHolder bool) R
 			compareWork.Charge(v, size)
 		}
 	}
-
-	return c
 }
 
 // onlyRestores reports whether a version has restored the object with the data of the previous one. A rollback can
@@ -140,7 +171,7 @@ func (x *Version) onlyRestores(previous *Version) bool {
 }
 
 // Update is Change for a command that has written some versions of an active object, and nothing else.
-func (r *Revert) Update(v state.View, before, after uint64) RevertedChange {
+func (r *Revert) Update(v state.View, revision, before, after uint64) RevertedChange {
 	was := *r.header
 	is := *r.header
 	was.Lifecycle = Active
@@ -148,17 +179,16 @@ func (r *Revert) Update(v state.View, before, after uint64) RevertedChange {
 	was.Version = before
 	is.Version = after
 
-	return r.Change(v, &was, &is, true)
+	return r.Change(v, revision, &was, &is, true)
 }
 
-// versionOf returns an existing version.
+// versionOf returns an existing version. The number 0 of a draft stands for the version that it started from.
 func versionOf(v state.View, h *Header, number uint64) *Version {
-	x, ok := FindVersion(v, h.ID, number)
-	if !ok {
-		panic(state.Damaged(fmt.Errorf("objects: %s lacks version %d", h.ID, number)))
+	if number == 0 && h.IsDraft() {
+		return baseOf(v, h)
 	}
 
-	return x
+	return neededVersion(v, h.ID, number)
 }
 
 // Ends reports whether the revert deletes the object, or returns it to its environment.

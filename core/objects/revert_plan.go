@@ -19,6 +19,8 @@ type RevertPlan struct {
 
 	tx       *op.Tx
 	commands [][]RevertedChange
+	// objects are the distinct objects of the commands.
+	objects  []*Revert
 	question op.Question
 	sealed   bool
 	// done is the simulation once it has run, and results are its own results, with the paths.
@@ -30,26 +32,31 @@ type RevertPlan struct {
 // Revert of each object then has the result of the commands that are not blocked.
 func PlanReverts(tx *op.Tx, commands [][]RevertedChange) (*RevertPlan, error) {
 	p := &RevertPlan{tx: tx, commands: commands, sealed: SealingOf(tx).On}
-	if err := p.decide(); err != nil {
-		return nil, err
-	}
-
-	var all []*Revert
 	seen := map[*Revert]bool{}
-	for i, changes := range commands {
-		for j := 0; j < len(changes) && p.Blocked[i].Obstacle == NoObstacle; j++ {
-			c := &changes[j]
+	for _, changes := range commands {
+		for _, c := range changes {
 			if r := c.object; !seen[r] {
 				seen[r] = true
-				all = append(all, r)
+				p.objects = append(p.objects, r)
 				r.target = standingOf(r.header)
 			}
-
-			c.addToObject()
 		}
 	}
 
-	for _, r := range all {
+	decided, err := p.decide()
+	if err != nil {
+		return nil, err
+	}
+
+	p.Blocked = decided.Blocked
+	for i, changes := range commands {
+		for j := 0; j < len(changes) && p.Blocked[i].Obstacle == NoObstacle; j++ {
+			changes[j].addToObject()
+		}
+	}
+
+	for i, r := range p.objects {
+		r.settled = decided.Settled[i]
 		p.setTexts(r)
 	}
 
@@ -62,16 +69,25 @@ func (c *RevertedChange) addToObject() {
 	r.isUncreated = c.creates
 	for _, x := range c.versions {
 		r.versions = append(r.versions, x.Number)
+		r.revertsUndo = r.revertsUndo || x.isUndo()
 	}
 }
 
-// decide sets Blocked. For sealed content, the log has it.
-func (p *RevertPlan) decide() error {
-	if !p.sealed || len(p.commands) == 0 {
-		err := p.simulate(sourceIn(p.tx.View()))
-		p.Blocked = p.results
+// revertDecision is the result of a simulation without any content: one Blocked for each command, and one Settled for
+// each object.
+type revertDecision struct {
+	Blocked []Blocked `cbor:"1,keyasint"`
+	Settled []Settled `cbor:"2,keyasint"`
+}
 
-		return err
+// decide runs the simulation. For sealed content, the log has its decision.
+func (p *RevertPlan) decide() (decided revertDecision, _ error) {
+	if !p.sealed || len(p.commands) == 0 {
+		if err := p.simulate(sourceIn(p.tx.View())); err != nil {
+			return decided, err
+		}
+
+		return p.decision(), nil
 	}
 
 	p.question = op.Subject{}.Question(p.describe()...)
@@ -80,17 +96,24 @@ func (p *RevertPlan) decide() error {
 			return nil, err
 		}
 
-		return state.Marshal(p.results)
+		return state.Marshal(p.decision())
 	})
 	if err != nil {
-		return err
+		return decided, err
 	}
 
-	if err := state.Unmarshal(answer, &p.Blocked); err != nil {
-		return fmt.Errorf("objects: decode an answer: %w", err)
+	if err := state.Unmarshal(answer, &decided); err != nil {
+		return decided, fmt.Errorf("objects: decode an answer: %w", err)
 	}
 
-	return nil
+	return decided, nil
+}
+
+// decision returns the result of the simulation, which has run.
+func (p *RevertPlan) decision() revertDecision {
+	settled := func(r *Revert) Settled { return p.done.copyOf(r).settled }
+
+	return revertDecision{Blocked: p.results, Settled: slicesx.Map(p.objects, settled)}
 }
 
 // simulate runs the plan, unless it has run.
@@ -110,16 +133,16 @@ func (p *RevertPlan) simulate(source contentSource) (err error) {
 // describe returns everything that the results depend on.
 func (p *RevertPlan) describe() []string {
 	about := []string{"revert plan"}
-	seen := map[*Revert]bool{}
 	for _, changes := range p.commands {
 		about = append(about, strconv.Itoa(len(changes)))
 		for _, c := range changes {
 			about = append(about, fmt.Sprint(c.object.header.ID, c.before, c.after, c.creates, c.version, len(c.versions)))
-			if !seen[c.object] {
-				seen[c.object] = true
-				about = append(about, c.object.describe(p.tx)...)
-			}
 		}
+	}
+
+	for _, r := range p.objects {
+		about = append(about, r.describe(p.tx)...)
+		about = append(about, fmt.Sprint(r.WasSettled))
 	}
 
 	return about
@@ -143,7 +166,7 @@ func (r *Revert) describe(v state.View) []string {
 // setTexts sets the new content of an object. Its name does not depend on the other objects, so a second plan of the
 // command needs no second ciphertext.
 func (p *RevertPlan) setTexts(r *Revert) {
-	if !r.Updates() {
+	if !r.Updates() && !r.revertsFirstWrite() {
 		return
 	}
 

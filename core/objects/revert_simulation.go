@@ -71,14 +71,17 @@ type workingCopy struct {
 	// since is that sum plus the steps of all versions after the version walked.
 	since  edit.Sum
 	walked uint64
+	// changedPaths has the results of simulation.changedPaths.
+	changedPaths map[uint64][]threeway.ChangedPath
 }
 
 // progress is the part of a workingCopy that a command replaces if all of its changes can be reverted.
 type progress struct {
 	standing standing
 	// data is nil until it is needed.
-	data  []byte
-	steps []edit.Step
+	data    []byte
+	steps   []edit.Step
+	settled Settled
 }
 
 // run reverts the commands, and returns the result for each.
@@ -110,24 +113,34 @@ func (s *simulation) revertCommand(changes []RevertedChange) Blocked {
 		w := s.copies[changes[i].object]
 		w.undone.Add(p.steps...)
 		w.since.Add(p.steps...)
-		w.progress = progress{standing: p.standing, data: p.data}
+		w.progress = p
+		w.steps = nil
 	}
 
 	return Blocked{}
 }
 
+// copyOf returns the copy of an object, which it creates at the first use.
+func (s *simulation) copyOf(r *Revert) *workingCopy {
+	if s.copies[r] == nil {
+		start := progress{standing: standingOf(r.header), settled: r.WasSettled}
+		s.copies[r] = &workingCopy{progress: start, walked: r.header.Version}
+	}
+
+	return s.copies[r]
+}
+
 // revertChange returns the state of an object after the revert of a change.
 func (s *simulation) revertChange(c *RevertedChange) (progress, Blocked) {
 	r := c.object
-	w := s.copies[r]
-	if w == nil {
-		w = &workingCopy{progress: progress{standing: standingOf(r.header)}, walked: r.header.Version}
-		s.copies[r] = w
-	}
-
+	w := s.copyOf(r)
 	next := w.progress
 	var fits bool
 	next.standing, fits = c.revertStanding(w.standing)
+	if fits {
+		next.settled, fits = w.settled.without(c.revision).withStanding(c, w.standing)
+	}
+
 	if !fits {
 		return next, Blocked{Obstacle: StandingChanged}
 	}
@@ -142,7 +155,7 @@ func (s *simulation) revertChange(c *RevertedChange) (progress, Blocked) {
 	}
 
 	for _, x := range c.versions {
-		if blocked := s.revertVersion(r, x, &next); blocked.Obstacle != NoObstacle {
+		if blocked := s.revertVersion(c, x, &next); blocked.Obstacle != NoObstacle {
 			return next, blocked
 		}
 	}
@@ -150,7 +163,8 @@ func (s *simulation) revertChange(c *RevertedChange) (progress, Blocked) {
 	return next, Blocked{}
 }
 
-func (s *simulation) revertVersion(r *Revert, x *Version, next *progress) Blocked {
+func (s *simulation) revertVersion(c *RevertedChange, x *Version, next *progress) Blocked {
+	r := c.object
 	record, err := s.source.edit(x)
 	s.fail(err)
 	change := threeway.Change{Before: s.open(r.header, x.Number-1), After: s.open(r.header, x.Number), Steps: record.Steps}
@@ -158,9 +172,13 @@ func (s *simulation) revertVersion(r *Revert, x *Version, next *progress) Blocke
 		return Blocked{}
 	}
 
+	settled, reachesVersion := s.settledPaths(next.settled, c)
+	if !reachesVersion {
+		return Blocked{Obstacle: TooManyVersions}
+	}
+
 	w := s.copies[r]
-	reachesVersion := true
-	reverter := threeway.Reverter{Renamed: r.renamed, Masks: r.masks}
+	reverter := threeway.Reverter{Renamed: r.renamed, Masks: r.masks, Settled: settled}
 	reverter.OnlyStepped = func(path []string, after, live *canon.Value) bool {
 		reachesVersion = s.walk(r.header, w, x.Number)
 
@@ -185,6 +203,7 @@ func (s *simulation) revertVersion(r *Revert, x *Version, next *progress) Blocke
 
 	next.data = reverted.Data
 	next.steps = slices.Concat(next.steps, reverted.Steps)
+	next.settled = s.settle(next.settled, c, x.Number, reverted.Settled)
 
 	return Blocked{}
 }
@@ -197,9 +216,7 @@ func (s *simulation) walk(h *Header, w *workingCopy, number uint64) bool {
 		}
 
 		x := versionOf(s.source.view, h, w.walked)
-		work := state.RecordWork + len(x.Edit)*stepsWork + ReadWork.of(x.Size)
-		s.walked += work
-		state.Charge(s.source.charged, work)
+		s.charge(state.RecordWork + len(x.Edit)*stepsWork + ReadWork.of(x.Size))
 
 		record, err := s.source.edit(x)
 		s.fail(err)
@@ -217,6 +234,12 @@ func (s *simulation) walk(h *Header, w *workingCopy, number uint64) bool {
 	}
 
 	return true
+}
+
+// charge counts the work on a later version.
+func (s *simulation) charge(work int) {
+	s.walked += work
+	state.Charge(s.source.charged, work)
 }
 
 func (s *simulation) open(h *Header, number uint64) []byte {

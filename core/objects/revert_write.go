@@ -133,7 +133,8 @@ func namedDifferences(before, after canon.Value) canon.Value {
 // Move gives the object its earlier owner and home.
 func (r *Revert) Move(tx *op.Tx) error {
 	h, _ := Find(tx, r.header.ID)
-	if err := tx.View().RequireUnredacted("rollback", h.ID); err != nil {
+	ofBranch := h.HomeID != r.target.home && (h.HomeID.IsBranch() || r.target.home.IsBranch())
+	if err := h.requireShown(tx, "rollback", ofBranch); err != nil {
 		return err
 	}
 

@@ -14,6 +14,10 @@ type GuardFinding struct {
 	Pointer string `json:"pointer" doc:"the JSON Pointer of the cause in the input that creates the guard; empty for the whole guard"`
 	Detail  string `json:"detail" doc:"the problem"`
 	Fix     string `json:"fix" doc:"the likely fix"`
+
+	ObjectID urn.ID `json:"object_id,omitempty" doc:"for field-conflict, the object; for command-split in a merge, the object whose change is left out"`
+	// Paths is a pointer, so that programs can compare findings.
+	Paths *[]string `json:"paths,omitempty" doc:"for field-conflict, the JSON Pointers of the fields with later changes"`
 }
 
 // Warning returns the finding as a text for the released fields warning and warnings.

@@ -35,20 +35,22 @@ const (
 	growthWork  = 3 * state.RecordWork
 )
 
-var hasHiddenPaths = fault.Reason("object-redacted", "a redaction rule hides fields of the object from you; change other fields with object.patch, or ask a principal that reads all of it")
+// HasHiddenPaths is the reason of RequireUnredacted.
+var HasHiddenPaths = fault.Reason("object-redacted", "a redaction rule hides fields of the object from you; "+
+	"change other fields with object.patch, or ask a principal that reads all of it")
 
 // RequireUnredacted returns an *AccessDenied if the caller has access to an object, but with hidden paths. It is for actions that need or
 // replace all of the content, or open another way to it. The caller checks the level first.
 func (v *View) RequireUnredacted(action string, object urn.ID) error {
 	if mask := v.MaskFor(action, object); mask != nil {
-		f := fault.New(fault.PermissionDenied, "%s", hasHiddenPaths).With("redacted", mask.Paths())
+		f := fault.New(fault.PermissionDenied, "%s", HasHiddenPaths).With("redacted", mask.Paths())
 		return &AccessDenied{Fault: f, Action: action, Target: Object(object), Decision: Decision{Visible: true}}
 	}
 	return nil
 }
 
 // IsRedaction reports whether RequireUnredacted has returned the denial.
-func (r *AccessDenied) IsRedaction() bool { return r.Fault.Detail == hasHiddenPaths }
+func (r *AccessDenied) IsRedaction() bool { return r.Fault.Detail == HasHiddenPaths }
 
 // MaskBudget limits the total redaction.Ways.Cost of the masks that one call computes.
 type MaskBudget struct {

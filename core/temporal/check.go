@@ -3,6 +3,8 @@ package temporal
 import (
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/personal"
 	"github.com/weir-store/weir/core/state"
@@ -16,10 +18,17 @@ func checkRollback(tx *op.Tx, id urn.ID) error {
 	if urn.IsValid(id, urn.PrefixAudit) {
 		check = checkEntryRollback
 	}
+
 	err := check(tx, id)
-	if f, isFault := fault.Of(err); isFault && f.Code == fault.StepUpRequired {
+	if err != nil && !fault.Is(err, fault.StepUpRequired) && urn.IsValid(id, urn.PrefixAudit) &&
+		feature.FieldUndo.Enabled(tx) {
+		err = checkFieldRollback(tx, id)
+	}
+
+	if fault.Is(err, fault.StepUpRequired) {
 		return nil
 	}
+
 	return err
 }
 
@@ -62,6 +71,51 @@ func checkEntryRollback(tx *op.Tx, id urn.ID) error {
 	}
 
 	return nil
+}
+
+// checkFieldRollback is checkEntryRollback for the mode fields. It compares no content, and ignores the changes of
+// other entities by the same command.
+func checkFieldRollback(tx *op.Tx, id urn.ID) error {
+	r := newRollback(tx, request{CreateInput: CreateInput{EntryID: id, ContentOnly: true, Mode: Fields}})
+	r.root, _ = audit.SequenceOf(tx, id)
+	r.contentOnly = r.changedContent(r.root)
+	if err := r.planEntry(r.root); err != nil {
+		return err
+	}
+
+	if len(r.planned) == 0 {
+		return op.NothingToRevert(noChange)
+	}
+
+	change := r.planned[0].changes[0]
+	if change.obstacle != nil {
+		return change.obstacle
+	}
+
+	s := r.addEntry(change.target, change.Entry)
+	if !tx.IsRevertible(s.entity, s.id, s.base) {
+		return op.FrozenError()
+	}
+
+	if r.reverts[s.id] == nil {
+		return nil
+	}
+
+	s.before, _ = s.outline(tx)
+	if err := r.checkRollbackRules(s); err != nil {
+		return err
+	}
+
+	switch {
+	case s.before.Ended:
+		return r.requireWrite(s, objects.Restore.Operation, objects.RestoreInput{ID: s.id})
+	case change.Action == "update", change.Action == actionRollback:
+		return r.requireWrite(s, objects.Patch.Operation, objects.PatchInput{ID: s.id})
+	case changesHolder(change.Action):
+		return r.checkReleasedRights(s)
+	}
+
+	return r.requireWrite(s, objects.Delete.Operation, objects.DeleteInput{ID: s.id})
 }
 
 // checkHistory returns an error unless the caller may see the history of a record.

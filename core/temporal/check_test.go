@@ -26,3 +26,18 @@ func TestRollbackIsListedIfItNeedsOnlyANewLogin(t *testing.T) {
 		t.Errorf("the operations are %q, want the rollback", listed)
 	}
 }
+
+func TestRollbackIsListedIfTheModeFieldsAllowsIt(t *testing.T) {
+	inBothStores(t, func(t *testing.T, c *colleagues) {
+		writable := c.shared("note", `{"n":0}`)
+		readable := c.Call(c.ann, "object.create", `{"type":"note","data":{},"scope_id":%q,"level":"read"}`, c.team)["id"]
+		for id, want := range map[any]int{writable: 1, readable: 0} {
+			c.modify(c.ann, "", id, `"set":{"n":1}`)
+
+			in := access.ActionsInput{IDs: []string{c.newestEntry(id).(string)}, Operations: []string{"rollback.create"}}
+			if listed := testkit.Do(t, c.bob, access.Actions.Call, in).Items[0].Operations; len(listed) != want {
+				t.Errorf("access.actions on a colleague's change: got %q, want %d operations", listed, want)
+			}
+		}
+	})
+}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/audit/chain"
@@ -17,14 +16,8 @@ import (
 
 // The mode fields undoes a command whole or not at all.
 
-// RowsPrefix begins the ID of a request in whose batches each change of an object counts alone, such as a rewrite.
-const RowsPrefix = "rows-"
-
-const (
-	operationImport = "object.import"
-	// factGroup numbers the parts of a rollback in the mode fields that share no command, so that each is undone alone.
-	factGroup = "rolled_back_group"
-)
+// factGroup numbers the parts of a rollback in the mode fields that share no command, so that each is undone alone.
+const factGroup = "rolled_back_group"
 
 // commandKey identifies the entries that are undone together. They belong to one command, or to one of its rows.
 type commandKey struct {
@@ -38,20 +31,13 @@ func keyOf(e *chain.Entry, split bool) commandKey {
 	switch {
 	case split:
 		k.part = e.Entity + " " + string(e.TargetID)
-	case isRow(e):
+	case audit.IsRow(e):
 		k.part = cmp.Or(fact(e, objects.FactParent), fact(e, audit.FactObject), string(e.TargetID))
 	default:
 		k.part = fact(e, factGroup)
 	}
 
 	return k
-}
-
-// isRow reports whether an entry belongs to a row of an import or of a rewrite.
-func isRow(e *chain.Entry) bool {
-	isRewritten := strings.HasPrefix(e.RequestID, RowsPrefix) && e.Operation == objects.Patch.Name
-
-	return isRewritten || e.Operation == operationImport
 }
 
 // eachSibling calls fn for the other changes of the command of an entry, until it returns false.

@@ -8,7 +8,6 @@ import (
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
-	"github.com/weir-store/weir/core/objects/references"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 )
@@ -195,7 +194,7 @@ func (r *rollback) isUndone(c *command, change selectedChange) bool {
 	}
 
 	// As in the other modes, a repeated call restores the referrers that are left.
-	if r.takesCommands() && change.obstacle == nil && references.HasCascade(r.tx, change.Entry) {
+	if r.takesCommands() && change.obstacle == nil && r.mayHaveReferrers(change.Entry) {
 		r.roots = append(r.roots, change.Entry)
 	}
 
@@ -257,7 +256,7 @@ func (r *rollback) planCommand(c *command) error {
 			continue
 		}
 
-		if r.takesCommands() && references.HasCascade(r.tx, change.Entry) {
+		if r.takesCommands() && r.mayHaveReferrers(change.Entry) {
 			r.roots = append(r.roots, change.Entry)
 		}
 

@@ -53,11 +53,11 @@ func (r *rollback) addCascadedDeletions() {
 // cascadedBy returns the deletions of waiting objects by the cascade of an entry, and removes these from waiting. It
 // reads at most *left entries, which it counts down.
 func (r *rollback) cascadedBy(root *chain.Entry, waiting map[urn.ID]bool, left *int) (found []*chain.Entry) {
-	if len(waiting) == 0 || !references.HasCascade(r.tx, root) {
+	if len(waiting) == 0 || !r.mayHaveReferrers(root) {
 		return nil
 	}
 
-	for sequence := range audit.LaterChildren(r.tx, root.Sequence, root.Sequence) {
+	for sequence := range r.cascadedEntries(root, root.Sequence) {
 		if *left == 0 || len(waiting) == 0 {
 			break
 		}

@@ -43,7 +43,7 @@ type CreateInput struct {
 	ScopeID     urn.ID            `json:"scope_id,omitempty" op:"id=scp|org,schema=2,since=7" doc:"only changes of this scope and of the objects shared into it; for an organization, also of its scopes and objects; without request_id and actor_id, all changes of these objects"`
 	Cursor      string            `json:"cursor,omitempty" op:"max=64,schema=2,since=7" doc:"continue with the next changes: next_cursor of the previous response"`
 	ContentOnly bool              `json:"content_only,omitempty" op:"schema=2,since=7,on" doc:"restore only the content of objects: owners, access rights and settings stay, unless the entry or target is one of them; the command line sets it by default"`
-	Ranges      []Range           `json:"ranges,omitzero" op:"max=500,schema=2,since=7" doc:"the ranges of a dry run; the request fails if it would roll back anything else, or if a target has changed since"`
+	Ranges      []Range           `json:"ranges,omitzero" op:"max=1000,schema=2,since=7" doc:"the ranges of a dry run; the request fails if it would roll back anything else, or if a target has changed since"`
 	Selected    *Selection        `json:"selected,omitempty" op:"prepared,schema=2,since=7" doc:"the audit entries of the request or actor"`
 	OwnChanges  []uint64          `json:"own_changes,omitempty" op:"prepared,schema=3,since=12" doc:"the sequence numbers of all changes that the caller made in the request"`
 	Commands    *SelectedCommands `json:"commands,omitempty" op:"prepared,schema=5,since=13" doc:"how the mode fields treats the selected entries"`
@@ -99,6 +99,7 @@ type Reason struct {
 
 	Entity   string `json:"entity,omitempty" doc:"for a denied entry, the type of its entity"`
 	TargetID urn.ID `json:"target_id,omitempty" doc:"for a denied entry, the ID of its entity"`
+	Cause    string `cbor:"-" json:"cause,omitempty" doc:"a code for the detail, such as field-changed; codes never change, and not every detail has one"`
 }
 
 // RolledBackBy begins the detail of the Reason for an entry that was undone earlier. The ID of that rollback's entry follows.
@@ -173,7 +174,7 @@ func (in *CreateInput) validate() *fault.Fault {
 	case in.Target == "" && in.Entity != "":
 		detail = "entity requires target"
 	case in.Target != "" && (in.Cascade || in.Mode != ""):
-		detail = "cascade and mode require entry_id"
+		detail = "cascade and mode cannot be used with target; select the changes with entry_id"
 	case in.Cascade && in.EntryID == "":
 		member, detail = "cascade", "cascade requires entry_id"
 	case in.ActorID != "" && in.Since == 0:

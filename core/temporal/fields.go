@@ -104,6 +104,10 @@ func (r *rollback) checkComparable(t target, h *objects.Header, e *chain.Entry) 
 		return nil
 	}
 
+	if partOf(e) == mergedObject && t.isHandedOver(r.view) { // it has the content that the caller has reviewed
+		return nil
+	}
+
 	// No principal but its owner reads a deleted object, and an agent can have closed the environment of one.
 	isOutOfReach := h.Lifecycle != objects.Active || h.HomeID != ""
 	mayReturn := r.undoesAgent || r.tx.Decide("restore", op.Admin, t.opTarget()).Allowed
@@ -116,7 +120,14 @@ func (r *rollback) checkComparable(t target, h *objects.Header, e *chain.Entry) 
 
 // actsAsOrgOwner reports whether the caller may undo an entry as an owner of the organization of its object.
 func (r *rollback) actsAsOrgOwner(t target, e *chain.Entry) bool {
-	return (r.contentOnly || partOf(e) != "") && t.asOrgOwner(r.view).Allowed
+	return (r.contentOnly || partOf(e) != "" || r.isOwnContentRollback(e)) && t.asOrgOwner(r.view).Allowed
+}
+
+// isOwnContentRollback reports whether the mode fields undoes a rollback by the caller that has kept the owner. That
+// needs no content_only, so an owner of an organization can undo it like any other request.
+func (r *rollback) isOwnContentRollback(e *chain.Entry) bool {
+	return r.in.Mode == Fields && e != nil && isRollback(e) && e.ActorID == r.tx.Caller.Actor() &&
+		r.changedContent(e.Sequence)
 }
 
 // planReverts refuses the commands whose changes of objects conflict with later ones.
@@ -183,11 +194,14 @@ func (r *rollback) revertedChanges(c *command) (changes []objects.RevertedChange
 		entries[t] = append(entries[t], change.Entry)
 	}
 
-	past := func(revision uint64, read func(state.View)) { read(r.tx.Past(revision)) }
 	for _, t := range targets {
 		promotes := slices.ContainsFunc(entries[t], func(e *chain.Entry) bool { return partOf(e) == mergedObject })
 		keepsHolder := r.contentOnly && !promotes
-		changes = append(changes, changeIn(r.tx, past, r.reverts[t.id], entries[t], keepsHolder))
+		if earlier := r.lookback(t).newestOfAll(r.tx); earlier != nil {
+			r.reverts[t.id].WasSettled = earlier.Settled
+		}
+
+		changes = append(changes, changeIn(r.tx, r.readPast, r.reverts[t.id], entries[t], keepsHolder))
 	}
 
 	return changes, targets
@@ -203,7 +217,7 @@ func changeIn(
 	e := entries[0]
 	isUpdate := len(entries) == 1 && e.Action == "update" && fact(e, objects.FactOriginal) == ""
 	if number := numberFact(e, "before_version"); isUpdate && number != 0 { // saves the reads of the past
-		return revert.Update(v, number, numberFact(e, "after_version"))
+		return revert.Update(v, e.Revision, number, numberFact(e, "after_version"))
 	}
 
 	state.Charge(v, conflictWork)
@@ -215,7 +229,7 @@ func changeIn(
 	})
 	past(e.Revision, func(then state.View) { after, _ = objects.Find(then, e.TargetID) })
 
-	return revert.Change(v, before, after, keepsHolder)
+	return revert.Change(v, e.Revision, before, after, keepsHolder)
 }
 
 // warnOfHidden warns if a step may have left changes at hidden paths. It depends only on the rules.
@@ -228,7 +242,7 @@ func (r *rollback) warnOfHidden() {
 // mayKeepHidden reports whether the entries of a step can have changed paths that are hidden from the caller. The
 // changes of the caller and its agents cannot if the paths were hidden from it then.
 func (r *rollback) mayKeepHidden(s *step) bool {
-	if !s.revert.IsMasked() || !s.revert.Updates() {
+	if !s.revert.IsMasked() {
 		return false
 	}
 
@@ -242,6 +256,11 @@ func (r *rollback) mayKeepHidden(s *step) bool {
 		then.View = r.tx.Past(e.Revision - 1)
 		then.Now = then.View
 
-		return e.Action != "create" && !s.revert.HidesOnly(then.MaskFor("update", s.id))
+		id := s.id
+		if e.Action == "create" { // only a draft has an earlier state
+			id = urn.ID(fact(e, objects.FactOriginal))
+		}
+
+		return id != "" && !s.revert.HidesOnly(then.MaskFor("update", id))
 	})
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/temporal"
@@ -211,6 +212,11 @@ func TestOwnerOfOrganizationUndoesWithoutReading(t *testing.T) {
 
 	c.revert(w.Ann, temporal.CreateInput{RequestID: "b", ContentOnly: true})
 	c.has(id, `{"count":1,"secret":1}`)
+
+	// Only the undo of that rollback needs no content_only.
+	c.refuses(fault.NotFound, w.Ann, "d")
+	c.expectCounts(c.revert(w.Ann, ofRequest("undo-b")), 1, 0)
+	c.has(id, `{"count":1,"secret":2}`)
 	c.Verify()
 }
 

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/temporal"
@@ -144,6 +145,8 @@ func TestFieldsRevertsOnlyTheChange(t *testing.T) {
 		{"a new counter", `{}`, `"add":{"data.m.n":5}`, []string{`"add":{"data.m.n":2}`}, `{"m":{"n":2}}`},
 		{"a new counter alone", `{}`, `"add":{"data.m.n":5}`, []string{`"set":{"a":1}`}, `{"a":1}`},
 		{"a counter that was set", `{"n":100}`, `"add":{"data.n":-30}`, []string{`"set":{"n":7}`, `"add":{"data.n":1}`}, ``},
+		{"a reset counter", `{"n":0}`, `"add":{"data.n":5}`, []string{`"set":{"n":0}`, `"add":{"data.n":5}`}, ``},
+		{"a reset list", `{"l":[]}`, `"insert":{"data.l":[1]}`, []string{`"set":{"l":[]}`, `"insert":{"data.l":[1]}`}, ``},
 		{"a counter that was removed", `{"n":5}`, `"add":{"data.n":-5}`, []string{`"set":{"n":null}`}, ``},
 		{"a set before an add", `{"n":1}`, `"set":{"n":5}`, []string{`"add":{"data.n":1}`}, ``},
 		{
@@ -283,7 +286,7 @@ func TestFieldsUndoesEachRowAndGroupAlone(t *testing.T) {
 	inBothStores(t, func(t *testing.T, c *colleagues) {
 		a := c.shared("note", `{"s":0}`)
 		b := c.shared("note", `{"s":0}`)
-		request := temporal.RowsPrefix + "1"
+		request := audit.RowsPrefix + "1"
 		patch := func(id any) op.Item {
 			return op.Item{Op: "object.patch", Input: fmt.Appendf(nil, `{"id":%q,"patch":{"s":1}}`, id)}
 		}

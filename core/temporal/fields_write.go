@@ -33,7 +33,9 @@ func (r *rollback) applyRevert(s *step) error {
 
 	if !s.isRestored {
 		s.keepsLater = r.checkConflict(s) != nil
-		s.keptHidden = r.mayKeepHidden(s)
+		s.revert.LeavesHidden = r.mayKeepHidden(s)
+		r.settleDraft(s)
+		s.keptHidden = s.revert.LeavesHidden && s.revert.Updates()
 	}
 
 	var was op.EntityState
@@ -58,6 +60,17 @@ func (r *rollback) applyRevert(s *step) error {
 	r.finish(s, &was, existed)
 
 	return nil
+}
+
+// settleDraft decides whether a draft with later changes outlasts a step.
+func (r *rollback) settleDraft(s *step) {
+	if !s.keepsLater {
+		return
+	}
+
+	s.revert.SettleDraft(r.tx, func() bool {
+		return op.Require(objects.Delete.Operation, r.view, objects.DeleteInput{ID: s.id}) == nil
+	})
 }
 
 // writeRevert makes the changes of a step. was is the state before its entries, if the step withdraws the object.
@@ -125,7 +138,7 @@ func (r *rollback) checkEnd(s *step) error {
 	}
 
 	f := r.checkAdditions(s, r.tx.Past(s.base))
-	if f == nil && !s.revert.ComparesWhole() && s.keepsLater && !s.before.Ended {
+	if f == nil && !s.revert.ComparesWhole() && s.keepsLater && !s.before.Ended && !s.revert.IsEmptied() {
 		f = s.conflict(changedSinceStart)
 	}
 

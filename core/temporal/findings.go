@@ -13,6 +13,8 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/tenancy/org"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -25,15 +27,14 @@ const maxConflictFindings = 20
 // MayHaveFindings is the precondition of Findings.
 func MayHaveFindings(call op.Applied) bool {
 	has := func(list string) bool { return len(canon.Peek(call.Output, list)) > len("[]") }
-	if has("denied") || has("would_deny") {
+	if has("denied") || has("would_deny") || call.ID("scope_id") != "" {
 		return true
 	}
 
-	// The changes of a request or an actor are whole commands, unless a scope narrows them.
+	// The changes of a request or an actor are whole commands.
 	mode, _ := call.Input.Get("mode")
-	selectsParts := call.ID("entry_id") != "" || call.ID("scope_id") != ""
 
-	return mode.Text != Fields && selectsParts && (has("rolled_back") || has("would_rollback"))
+	return mode.Text != Fields && call.ID("entry_id") != "" && (has("rolled_back") || has("would_rollback"))
 }
 
 // Findings returns the paths of the conflicts in the mode fields, and otherwise what that mode would do better.
@@ -44,8 +45,17 @@ func Findings(v *op.View, in CreateInput, out Outcome) (found []op.GuardFinding)
 		v = &all
 	}
 
+	if in.selectsScope() && !selectsAllObjects(v, &in) {
+		found = append(found, op.GuardFinding{
+			Code: "visible-only", Pointer: "/scope_id",
+			Detail: "only the objects that you can read now go back: others stay as they are, even if their owners have " +
+				"deleted or unshared them since, or if one batch has changed them together with yours",
+			Fix: "an owner of the organization can put back all of its objects with content_only",
+		})
+	}
+
 	if in.Mode == Fields {
-		return conflictFindings(v, &in, &out)
+		return append(found, conflictFindings(v, &in, &out)...)
 	}
 
 	if splitsCommand(v, &in, &out) {
@@ -67,11 +77,18 @@ func Findings(v *op.View, in CreateInput, out Outcome) (found []op.GuardFinding)
 	return found
 }
 
+// selectsAllObjects reports whether the caller of a rollback sees the changes of all objects of the selected scope.
+func selectsAllObjects(v *op.View, in *CreateInput) bool {
+	id, _ := tenancy.OrgOf(v.Now, in.ScopeID)
+
+	return in.ContentOnly && id != "" && org.IsOwner(v.Now, id, v.Caller.ID, v.Time)
+}
+
 const useFields = "use the mode fields to undo only the changed fields, and to keep the others"
 
 // mayYieldToFields reports whether the mode fields can undo entries that are denied for a reason.
 func mayYieldToFields(why Reason) bool {
-	reasons := []string{fmt.Sprintf(changedSince, op.EntityObject), partlyRead, onlyWhole}
+	reasons := []string{fmt.Sprintf(changedSince, op.EntityObject), partlyRead, onlyWhole, op.HasHiddenPaths}
 
 	return why.Entity == op.EntityObject && slices.ContainsFunc(reasons, why.is)
 }
@@ -115,7 +132,7 @@ func splitsCommand(v *op.View, in *CreateInput, out *Outcome) bool {
 
 	return slices.ContainsFunc(slices.Concat(denied, undone), func(e *chain.Entry) (splits bool) {
 		key := keyOf(e, false)
-		if e.Entity != op.EntityObject || isRow(e) || examined[key] {
+		if e.Entity != op.EntityObject || audit.IsRow(e) || examined[key] {
 			return false
 		}
 
@@ -164,6 +181,9 @@ func conflictFindings(v *op.View, in *CreateInput, out *Outcome) (found []op.Gua
 				Code:   "field-conflict",
 				Detail: string(id) + " has later changes of " + strings.Join(paths, ", "),
 				Fix:    "undo these first, or set the fields yourself",
+
+				ObjectID: id,
+				Paths:    &paths,
 			})
 		}
 	}
@@ -179,6 +199,8 @@ func conflictsOf(v *op.View, in *CreateInput, id urn.ID, entries []*chain.Entry)
 	}
 
 	revert := objects.NewRevert(v, h)
+	revert.WasSettled = target{objects.Past, id}.settledAt(v.Now, newestEntry)
+
 	past := func(revision uint64, read func(state.View)) { v.AtRevision(revision, read) }
 	var commands [][]objects.RevertedChange
 	for i, e := range entries {

@@ -1,6 +1,7 @@
 package temporal
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/weir-store/weir/core/audit"
@@ -27,6 +28,8 @@ var (
 		"the public access of the scope stays as it is, since no rollback widens it; use scope.update")
 	referencesStay = fault.Reason("rollback-references-stay",
 		"the references to the secret remain ended; grant them again with secret.grant")
+	returnsAsOffer = fault.Reason("rollback-membership-offered %s", "the membership %s returns as an offer, which "+
+		"the member must accept with offer.accept")
 )
 
 // checkContent returns a conflict for a step that would revoke an organization with content. It applies in every mode.
@@ -63,6 +66,10 @@ func (r *rollback) warnOfLasting() {
 			r.warn(referencesStay)
 		}
 
+		if offer := s.restoredOffer(r.tx); offer != "" {
+			r.warn(fmt.Sprintf(returnsAsOffer, offer))
+		}
+
 		h, isScope := s.after.Audited.(*tenancy.Header)
 		if !isScope {
 			continue
@@ -76,4 +83,24 @@ func (r *rollback) warnOfLasting() {
 			r.warn(staysLessPublic)
 		}
 	}
+}
+
+// restoredOffer returns the ID of the offer with which a step has restored an accepted membership; empty if it has not.
+func (s *step) restoredOffer(tx *op.Tx) urn.ID {
+	m, isMembership := s.after.State.(*tenancy.Membership)
+	if !isMembership || !s.before.Ended || s.after.Ended {
+		return ""
+	}
+
+	now := m.Latest(tx)
+	if now.IsAccepted(tx, tx.Time()) {
+		return ""
+	}
+
+	past := tx.Past(s.base)
+	if was := m.Latest(past); was == nil || !was.IsAccepted(past, tx.Time()) {
+		return ""
+	}
+
+	return now.ID
 }

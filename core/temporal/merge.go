@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules/quota"
@@ -49,6 +50,9 @@ const (
 var (
 	followerWaits = fault.Reason("merge-follower-waits", "the call had no room for this change in the branch; repeat the rollback")
 	followerStays = fault.Reason("merge-follower-stays", "the draft stays as it is, because the change of its original was not rolled back")
+	// The result lists a draft only if the caller can see it, so only then does it warn.
+	draftStaysEnded = fault.Reason("merge-draft-stays", "some changes of the merge are undone, but have not returned to "+
+		"the branch, for example because it has a newer draft of their object; propose them again")
 )
 
 func partOf(e *chain.Entry) mergePart {
@@ -283,7 +287,12 @@ func (r *rollback) applyFollower(s *step) error {
 	if !refused {
 		return err
 	}
+
 	r.skip(f.Detail, s.entries...)
+	if s.original != nil && feature.FieldUndo.Enabled(r.tx) && len(s.entries) > 0 {
+		r.warn(draftStaysEnded)
+	}
+
 	return nil
 }
 
@@ -296,10 +305,12 @@ func (r *rollback) follow(s *step) error {
 		r.rolledBack = append(r.rolledBack, s.entries[0].ID) // with its object
 		return nil
 	}
+
 	first, steps, granted := len(r.tx.Records()), len(r.done), s.grantIn(r.tx)
-	if err := r.apply(s); err != nil || len(r.done) == steps {
+	if err := r.applyAsOwner(s); err != nil || len(r.done) == steps {
 		return err
 	}
+
 	row := r.recordStep(s)
 	if len(s.entries) > 0 {
 		r.traces = append(r.traces, row.TraceID)
@@ -307,7 +318,39 @@ func (r *rollback) follow(s *step) error {
 	if r.in.DryRun && len(s.entries) > 0 {
 		r.rights = append(r.rights, s.rightChanges(granted, s.grantIn(r.tx))...)
 	}
+
 	return quota.EnforceFrom(r.tx, first).ErrorOrNil()
+}
+
+// applyAsOwner is apply for a follower. If the call repeats a merge with keep_authors, the author restores the share,
+// as only the owner of an object can.
+func (r *rollback) applyAsOwner(s *step) error {
+	share, _ := s.outline(r.tx)
+	object := r.byID[target{objects.Past, share.ObjectID}]
+	if s.entity.Name != tenancy.EntityProjection || !share.Ended || !slices.Contains(r.done, object) {
+		return r.apply(s)
+	}
+
+	h, _ := objects.Find(r.tx, share.ObjectID)
+	isPublic := isPublicScope(r.tx, share.ScopeID)
+	if isPublic || !object.undoes(mergedObject) || !objects.HasHandedOver(r.tx, h, share.ScopeID) {
+		return r.apply(s)
+	}
+
+	// The caller needs the right to share into the scope, and not the right to roll back the author's shares.
+	if err := op.Require(tenancy.Project.Operation, r.view, tenancy.ProjectInput{ID: share.ScopeID}); err != nil {
+		return r.asRollbackDenied(err)
+	}
+
+	if err := r.tx.CheckRules("rollback", op.Scope(share.ScopeID)); err != nil {
+		return r.asRollbackDenied(err)
+	}
+
+	for _, e := range s.entries {
+		delete(r.blocked, e)
+	}
+
+	return r.asRollbackDenied(h.AsAuthor(r.tx, func() error { return r.apply(s) }))
 }
 
 // followOriginal is op.Entity.Revert for a draft whose original was rolled back. The draft must not have changed since.

@@ -35,6 +35,7 @@ type refChange struct {
 	id            urn.ID
 	isHidden      bool
 	before, after refObject
+	command       *refCommand
 	undoneBy      []*refChange
 }
 
@@ -48,9 +49,17 @@ type refCommand struct {
 type reference struct {
 	objects  map[urn.ID]refObject
 	commands []*refCommand
+	// actors has the caller of each request.
+	actors map[string]urn.ID
+	// settled has the paths that the last undo of each change has found at their earlier value.
+	settled map[*refChange][]string
 	// During an undo, start has the objects before it, and reverted the changes so far.
 	start    map[urn.ID]refObject
 	reverted map[*refChange]bool
+}
+
+func newReference() reference {
+	return reference{objects: map[urn.ID]refObject{}, actors: map[string]urn.ID{}, settled: map[*refChange][]string{}}
 }
 
 func same(a, b any) bool { return reflect.DeepEqual(a, b) }
@@ -73,6 +82,15 @@ func (o refObject) stepTo(path string, value any) refObject {
 	}
 
 	return o.with(path, value)
+}
+
+// withInverses records the inverses of some steps, without applying them.
+func (o refObject) withInverses(steps []refStep) refObject {
+	for _, s := range steps {
+		o.steps = append(slices.Clip(o.steps), refStep{s.path, s.after, s.before})
+	}
+
+	return o
 }
 
 // moved applies the difference between two numbers or lists to a third.
@@ -104,60 +122,97 @@ func inserted(list, values []string) []string {
 	return append(append([]string{}, list...), removed(values, list)...)
 }
 
-// explains reports whether steps lead from one value of a path to another, apart from the order of a list.
-func explains(steps []refStep, path string, from, to any) bool {
-	for _, s := range steps {
-		switch {
-		case s.path != path:
-		case same(from, s.before):
-			from = s.after
-		default:
-			from = moved(from, s.before, s.after)
-		}
-	}
+// differing returns the elements that only one of two lists has; none for other values.
+func differing(from, to any) []string {
+	a, _ := from.([]string)
+	b, _ := to.([]string)
 
-	a, isList := from.([]string)
-	if b, ok := to.([]string); ok && isList {
-		return len(removed(a, b))+len(removed(b, a)) == 0
-	}
-
-	return same(from, to)
+	return append(removed(a, b), removed(b, a)...)
 }
 
-// paths returns the paths that a change has changed.
-func (c *refChange) paths() (paths []string) {
-	for _, path := range modelPaths {
-		if (path == hiddenField) == c.isHidden && !same(c.before.data[path], c.after.data[path]) {
-			paths = append(paths, path)
+// explains reports whether steps lead from one value of a path to another, apart from the order of a list.
+func explains(steps []refStep, path string, from, to any) bool {
+	// All differences together must add up to nothing. "" counts the presence of the value, and "n" its number.
+	sum := map[string]int{}
+	count := func(value any, sign int) {
+		list, _ := value.([]string)
+		for _, element := range list {
+			sum[element] += sign
+		}
+
+		if value != nil {
+			n, _ := value.(int)
+			sum[""] += sign
+			sum["n"] += sign * n
 		}
 	}
 
-	return paths
+	count(from, 1)
+	count(to, -1)
+	for _, s := range steps {
+		if s.path == path {
+			count(s.before, -1)
+			count(s.after, 1)
+		}
+	}
+
+	return !slices.ContainsFunc(slices.Collect(maps.Values(sum)), func(n int) bool { return n != 0 })
 }
 
 // revertPaths returns an object without the changes of c to its data, or false for a conflict.
-func (c *refChange) revertPaths(o refObject) (refObject, bool) {
-	for _, path := range c.paths() {
+func (r *reference) revertPaths(c *refChange, o refObject) (refObject, bool) {
+	r.settled[c] = nil
+	for _, path := range modelPaths {
 		before := c.before.data[path]
 		after := c.after.data[path]
 		live := o.data[path]
-		own := c.after.steps[len(c.before.steps):]
-		first := slices.IndexFunc(own, func(s refStep) bool { return s.path == path })
-		isStep := first >= 0 && (own[first].before == nil) == (before == nil) && explains(own, path, before, after)
+		isOther := func(s refStep) bool { return s.path != path }
+		own := slices.DeleteFunc(slices.Clone(c.after.steps[len(c.before.steps):]), isOther)
+		isStep := len(own) > 0 && explains(own, path, before, after)
+		result := before
+		if isStep && !same(live, after) {
+			result = moved(live, after, before)
+		}
 
 		switch {
-		case isStep && same(live, after):
-			o = o.stepTo(path, before)
-		case isStep && explains(o.steps[len(c.after.steps):], path, after, live):
-			o = o.stepTo(path, moved(live, after, before))
-		case same(live, after):
-			o = o.with(path, before)
-		case !same(live, before) || isInt(live) || isStep:
+		case (path == hiddenField) != c.isHidden:
+		case same(before, after):
+			o = o.withInverses(own)
+		case r.isSettledAfter(c, path, len(own) > 0) && !same(live, result):
 			return o, false
+		case isStep && !explains(o.steps[len(c.after.steps):], path, after, live):
+			return o, false
+		case isStep && !same(live, after):
+			o = o.stepTo(path, result)
+			if len(differing(live, result)) < len(differing(before, after)) {
+				r.settled[c] = append(r.settled[c], path)
+			}
+		case same(live, after): // an undo can have both set and stepped a path
+			o = o.with(path, before).withInverses(own)
+		case !same(live, before) || isInt(live):
+			return o, false
+		default:
+			r.settled[c] = append(r.settled[c], path)
 		}
 	}
 
 	return o, true
+}
+
+// isSettledAfter reports whether the undo of a later change of the same object has found a path at its earlier value.
+// A step in a list conflicts only with the same elements.
+func (r *reference) isSettledAfter(c *refChange, path string, isStep bool) bool {
+	own := differing(c.before.data[path], c.after.data[path])
+	settles := func(later *refChange) bool {
+		others := differing(later.before.data[path], later.after.data[path])
+		touches := !isStep || len(others) == 0 || len(removed(own, others)) < len(own)
+
+		return later.id == c.id && slices.Contains(r.settled[later], path) && touches
+	}
+
+	return slices.ContainsFunc(r.commands[slices.Index(r.commands, c.command)+1:], func(later *refCommand) bool {
+		return slices.ContainsFunc(later.changes, settles)
+	})
 }
 
 // isInEffect reports whether each undo of a change has been undone.
@@ -166,9 +221,9 @@ func (r *reference) isInEffect(c *refChange) bool {
 }
 
 // referrers returns the live objects that the deletion of an object cascades to.
-func (r *reference) referrers(id urn.ID) (ids []urn.ID) {
-	for _, other := range slices.Sorted(maps.Keys(r.objects)) {
-		if o := r.objects[other]; o.isLive && o.data[parentField] == string(id) {
+func referrers(objects map[urn.ID]refObject, id urn.ID) (ids []urn.ID) {
+	for _, other := range slices.Sorted(maps.Keys(objects)) {
+		if o := objects[other]; o.isLive && o.data[parentField] == string(id) {
 			ids = append(ids, other)
 		}
 	}
@@ -196,17 +251,24 @@ func (r *reference) revert(command *refCommand, c *refChange, selected []*refCom
 
 	switch {
 	case c.before.isLive && c.after.isLive:
-		o, ok = c.revertPaths(o)
+		o, ok = r.revertPaths(c, o)
 		ok = ok && o.isLive
 	case c.before.isLive:
 		o.isLive = true
-		o, ok = c.revertPaths(o)
-	case c.after.isLive && !c.isHidden:
-		isWritten := func(id urn.ID) bool { return r.isWrittenAfter(id, command) }
+		o, ok = r.revertPaths(c, o)
+	case c.after.isLive && c.isHidden: // the other change restores the data
+		reverted, _ := r.revertPaths(c, o)
+		o.steps = reverted.steps
+	case c.after.isLive:
+		isWritten := func(id urn.ID) bool {
+			cameWithIt := slices.ContainsFunc(command.changes, func(other *refChange) bool { return other.id == id })
+			return (r.objects[id].isLive || cameWithIt) && r.isWrittenAfter(id, command)
+		}
 		ends := r.start[c.id].isLive && !r.returnsLater(c.id, selected[:slices.Index(selected, command)])
-		endsReferrer := ends && slices.ContainsFunc(r.referrers(c.id), isWritten)
+		endsReferrer := ends && slices.ContainsFunc(referrers(r.start, c.id), isWritten)
 		ok = same(o.data, c.after.data) && !endsReferrer
-		o = refObject{data: c.before.data, steps: o.steps}
+		reverted, _ := r.revertPaths(c, o)
+		o = refObject{data: c.before.data, steps: reverted.steps}
 		if c.before.data == nil { // the undo of a creation keeps the last content
 			o = refObject{data: r.start[c.id].data, steps: r.start[c.id].steps}
 		}
@@ -242,21 +304,61 @@ func (r *reference) isMoot(c *refChange, selected []*refCommand) bool {
 	return !c.before.isLive || slices.ContainsFunc(selected, hasCreation)
 }
 
+// cancelsOut reports whether a command is an undo that has returned its objects to the state before selected commands.
+func (r *reference) cancelsOut(undo *refCommand, selected []*refCommand) bool {
+	for _, c := range undo.changes {
+		var since []*refChange // the changes of the object from the first one that c has undone
+		for _, earlier := range r.commands[:slices.Index(r.commands, undo)] {
+			for _, other := range earlier.changes {
+				if other.id == c.id && other.isHidden == c.isHidden && (since != nil || slices.Contains(other.undoneBy, c)) {
+					since = append(since, other)
+				}
+			}
+		}
+
+		stays := func(other *refChange) bool {
+			return !slices.Contains(other.undoneBy, c) || !slices.Contains(selected, other.command)
+		}
+		if (since == nil && !c.isCascaded()) || slices.ContainsFunc(since, stays) || r.mayKeepHidden(c, since) {
+			return false
+		}
+	}
+
+	return true
+}
+
+// isCascaded reports whether a change follows from the deletion of another object by the same command.
+func (c *refChange) isCascaded() bool {
+	return c.before.isLive && !c.after.isLive && slices.ContainsFunc(c.command.changes, func(root *refChange) bool {
+		return c.before.data[parentField] == string(root.id) && root.before.isLive && !root.after.isLive
+	})
+}
+
+// mayKeepHidden reports whether a user with a mask has written an object to undo the changes of others.
+func (r *reference) mayKeepHidden(c *refChange, undone []*refChange) bool {
+	caller := r.actors[c.command.request]
+	isForeign := func(other *refChange) bool { return r.actors[other.command.request] != caller }
+
+	return isMasked(caller) && slices.ContainsFunc(undone, isForeign)
+}
+
 // undo reverts commands, newest first, each whole or not at all. It returns those with a conflict. Unless partial is
 // set, one conflict prevents all.
 func (r *reference) undo(request string, selected []*refCommand, isMasked, partial bool) (denied []*refCommand) {
 	start := maps.Clone(r.objects)
 	r.start = start
 	r.reverted = map[*refChange]bool{}
+	settledAtStart := maps.Clone(r.settled)
 	defer func() { r.reverted = nil }()
 
 	var groups [][]*refChange
 	for _, command := range slices.Backward(selected) {
 		objects := maps.Clone(r.objects)
 		reverted := maps.Clone(r.reverted)
+		settled := maps.Clone(r.settled)
 		var group []*refChange
 		for _, c := range slices.Backward(command.changes) {
-			if !r.isInEffect(c) || r.isMoot(c, selected) {
+			if !r.isInEffect(c) || r.isMoot(c, selected) || r.cancelsOut(command, selected) {
 				continue
 			}
 
@@ -265,6 +367,7 @@ func (r *reference) undo(request string, selected []*refCommand, isMasked, parti
 			if (!c.isHidden || !isMasked) && !r.revert(command, c, selected) {
 				r.objects = objects
 				r.reverted = reverted
+				r.settled = settled
 				group = nil
 				denied = append(denied, command)
 
@@ -277,6 +380,8 @@ func (r *reference) undo(request string, selected []*refCommand, isMasked, parti
 
 	if len(denied) > 0 && !partial {
 		r.objects = start
+		r.settled = settledAtStart
+
 		return denied
 	}
 
@@ -324,7 +429,7 @@ func (r *reference) record(request string, start map[urn.ID]refObject, ids []urn
 	command := &refCommand{request: request}
 	add := func(id urn.ID, before refObject) {
 		for _, isHidden := range []bool{false, true} {
-			c := refChange{id: id, isHidden: isHidden, before: before, after: r.objects[id]}
+			c := refChange{id: id, isHidden: isHidden, before: before, after: r.objects[id], command: command}
 			command.changes = append(command.changes, &c)
 		}
 	}
@@ -336,7 +441,7 @@ func (r *reference) record(request string, start map[urn.ID]refObject, ids []urn
 			continue
 		}
 
-		for _, referrer := range r.referrers(id) {
+		for _, referrer := range referrers(r.objects, id) {
 			before := r.objects[referrer]
 			r.objects[referrer] = refObject{data: before.data, steps: before.steps}
 			add(referrer, before)

@@ -38,7 +38,7 @@ const modelTurns = 60
 func TestUndoByFieldEqualsTheModel(t *testing.T) {
 	t.Parallel()
 
-	for seed := range uint64(size.Of(12, 300)) {
+	for seed := range uint64(size.Of(12, 400)) {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			t.Parallel()
 
@@ -112,8 +112,9 @@ func newModel(t *testing.T, seed uint64) *undoModel {
 
 	m := &undoModel{
 		Solo: [...]func(testing.TB, ...*op.Set) *testkit.Solo{testkit.New, testkit.NewSealed}[seed%2](t), t: t,
-		random: rand.New(rand.NewPCG(seed, 0)), ref: reference{objects: map[urn.ID]refObject{}},
-		users: map[urn.ID]op.Runner{}, distort: func(*temporal.CreateInput) {},
+		random: rand.New(rand.NewPCG(seed, 0)),
+		ref:    newReference(),
+		users:  map[urn.ID]op.Runner{}, distort: func(*temporal.CreateInput) {},
 	}
 
 	m.users[modelOwner] = m.User(modelOwner)
@@ -178,6 +179,7 @@ func (m *undoModel) begin(actor urn.ID) (*modelRequest, op.Runner) {
 	r.since = state.Time(m.Clock.Now().UnixMicro())
 	r.until = r.since + state.Time(time.Second.Microseconds()/2)
 	m.requests = append(m.requests, r)
+	m.ref.actors[r.id] = actor
 
 	return r, modelRunner{m: m, actor: actor, request: r.id}
 }

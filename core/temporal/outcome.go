@@ -35,6 +35,7 @@ func (r *rollback) recordStep(s *step) *reversal {
 
 	r.listEntries(s, row)
 	row.KeptHidden = s.keptHidden
+	row.Settled = r.settledAfter(s, row)
 	facts := []fault.Member{{Name: "from_sequence", Value: row.From}, {Name: "to_sequence", Value: row.Sequence - 1}}
 	if n := len(s.entries); n > 0 {
 		oldest := s.entries[n-1]
@@ -99,12 +100,8 @@ func (r *rollback) listEntries(s *step, row *reversal) {
 		return
 	}
 
-	var earlier *reversal
-	found := false
-	if back := r.lookback(s.target); back.some || !back.started { // saves the search for most entities
-		earlier, found = s.newest(r.tx, newestEntry)
-	}
-
+	earlier := r.lookback(s.target).newestOfAll(r.tx)
+	found := earlier != nil
 	if !s.keepsLater && (!found || earlier.Sequence <= row.From) {
 		return
 	}
@@ -117,6 +114,27 @@ func (r *rollback) listEntries(s *step, row *reversal) {
 	if found && earlier.Entries != nil && !earlier.HasRollbacks && earlier.oldest() > row.oldest() {
 		row.Skips = cmp.Or(earlier.Skips, earlier.Sequence-1)
 	}
+}
+
+// settledAfter returns reversal.Settled for a step. One that restores a whole object restores that too.
+func (r *rollback) settledAfter(s *step, row *reversal) objects.Settled {
+	if s.revert != nil {
+		return s.revert.Settled()
+	}
+
+	if s.entity != objects.Past || !feature.FieldUndo.Enabled(r.tx) {
+		return objects.Settled{}
+	}
+
+	earlier := r.lookback(s.target).newestOfAll(r.tx)
+	switch {
+	case earlier == nil:
+		return objects.Settled{}
+	case earlier.Sequence <= row.From:
+		return earlier.Settled
+	}
+
+	return s.settledAt(r.tx, row.From)
 }
 
 // isRollback reports whether an entry has a row of its own.

@@ -1,6 +1,10 @@
 package temporal
 
-import "github.com/weir-store/weir/core/fault"
+import (
+	"strings"
+
+	"github.com/weir-store/weir/core/fault"
+)
 
 // Reasons for skipped and denied entries.
 var (
@@ -36,6 +40,9 @@ var (
 func (o *Outcome) Explain() {
 	for i, r := range o.Reasons {
 		o.Reasons[i].Detail = fault.Explain(r.Detail)
+		if o.Reasons[i].Detail != r.Detail && !strings.Contains(r.Detail, " ") { // older codes are sentences
+			o.Reasons[i].Cause = r.Detail
+		}
 	}
 	for i, code := range o.Warnings {
 		o.Warnings[i] = fault.Explain(code)

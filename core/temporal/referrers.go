@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/weir-store/weir/core/audit"
@@ -65,7 +64,7 @@ func cutReferrers(cursor string) (next string, left referrersLeft, _ *fault.Faul
 func (s *selector) findRoots(left referrersLeft) []uint64 {
 	roots := []uint64{}
 	s.walk(left.root+1, func(e *chain.Entry) bool {
-		if e.Sequence >= left.oldest && references.HasCascade(s.view.Now, e) && s.in.selected(s.view, e) && s.inScope(e) && s.sees(e) {
+		if e.Sequence >= left.oldest && s.mayHaveReferrers(e) && s.in.selected(s.view, e) && s.inScope(e) && s.sees(e) {
 			roots = append(roots, e.Sequence)
 		}
 		return e.Sequence > left.oldest && len(roots) < maxEntries
@@ -130,9 +129,11 @@ func (r *rollback) restoreReferrers() error {
 	if len(r.roots) == 0 {
 		return nil
 	}
+
 	if f := quota.EnforceFrom(r.tx, r.firstRecord); f != nil { // so that the later checks concern only one referrer
 		return f
 	}
+
 	slices.SortFunc(r.roots, func(a, b *chain.Entry) int { return cmp.Compare(b.Sequence, a.Sequence) })
 	last := r.roots[len(r.roots)-1].Sequence
 	oldest := cmp.Or(from.oldest, last)
@@ -140,6 +141,7 @@ func (r *rollback) restoreReferrers() error {
 	for _, s := range r.done {
 		page.content += loadedSize(&s.after)
 	}
+
 	for _, root := range r.roots {
 		if !r.mayRestoreReferrers(root) {
 			continue
@@ -148,14 +150,16 @@ func (r *rollback) restoreReferrers() error {
 		if root.Sequence == from.root {
 			at.after = from.after
 		}
-		if done, err := page.restoreAfter(root.Sequence, &at.after); err != nil || !done {
+		if done, err := page.restoreAfter(root, &at.after); err != nil || !done {
 			r.left = at
 			return err
 		}
 	}
+
 	if last > oldest {
 		r.left = referrersLeft{oldest: oldest, root: last - 1}
 	}
+
 	return nil
 }
 
@@ -198,14 +202,10 @@ func (p *referrerPage) hasRoom() bool {
 }
 
 // restoreAfter restores the referrers of a root after the entry *after, which it advances. It reports whether it has reached the last one.
-func (p *referrerPage) restoreAfter(root uint64, after *uint64) (done bool, _ error) {
-	for {
-		var next uint64
-		for next = range audit.LaterChildren(p.tx, root, *after) {
-			break
-		}
-		if next == 0 || !p.hasRoom() {
-			return next == 0, nil
+func (p *referrerPage) restoreAfter(root *chain.Entry, after *uint64) (done bool, _ error) {
+	for next := range p.cascadedEntries(root, *after) {
+		if !p.hasRoom() {
+			return false, nil
 		}
 		state.Charge(p.tx, entryWork)
 		*after = next
@@ -216,19 +216,23 @@ func (p *referrerPage) restoreAfter(root uint64, after *uint64) (done bool, _ er
 			}
 		}
 	}
+
+	return true, nil
 }
 
 // restore undoes the deletion of a referrer, unless it has changed since. It stays deleted if a guard refuses it, so that its owner
 // cannot prevent the rollback. The outcome names only referrers that the caller can see.
 func (p *referrerPage) restore(e *chain.Entry) error {
 	h, ok := objects.Find(p.tx, e.TargetID)
-	if !ok || h.Lifecycle == objects.Active || h.ErasedAt != 0 || strconv.FormatUint(h.Version, 10) != fact(e, "after_version") {
+	if !ok || h.Lifecycle == objects.Active || h.ErasedAt != 0 || h.Version != numberFact(e, "after_version") {
 		return nil
 	}
+
 	state.Charge(p.tx, stepWork)
 	s := &step{target: target{objects.Past, h.ID}, entries: []*chain.Entry{e}, base: e.Revision - 1, isReferrer: true}
 	s.before, _ = s.entity.Load(p.tx, s.id)
 	objects.HashWork.Charge(p.tx, 2*loadedSize(&s.before))
+
 	var row *reversal
 	var warning string
 	err := p.tx.Attempt(func() (err error) {
@@ -243,6 +247,7 @@ func (p *referrerPage) restore(e *chain.Entry) error {
 	if !refused {
 		p.content += loadedSize(&s.after)
 	}
+
 	switch {
 	case !s.mayRead(p.view).Allowed:
 		if warning != "" {

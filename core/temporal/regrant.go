@@ -165,11 +165,15 @@ func (s *grantSearch) add(entity string, id urn.ID, c *directCall, holds func(v 
 	t := target{e, id}
 	then, _ := e.Load(s.after, id)
 	now, _ := e.Load(s.tx, id)
-	if now.Version != then.Version || holds(s.tx) {
+	own := s.steps[t.rollbackTarget(s.tx)]
+
+	// The grant's own step can restore its row, which still belongs to the stay that has ended.
+	isRestored := own != nil && own.before.Version == then.Version && own.after.Version == now.Version
+	if (now.Version != then.Version && !isRestored) || holds(s.tx) {
 		return
 	}
 
-	if own := s.steps[t.rollbackTarget(s.tx)]; own != nil && !holds(s.tx.Past(own.base)) {
+	if own != nil && !holds(s.tx.Past(own.base)) {
 		return // the call also undoes the change that made it
 	}
 

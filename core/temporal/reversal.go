@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -43,6 +44,8 @@ type reversal struct {
 	// between list only later entries, none of which is a rollback. HasRollbacks reports that one of Entries is.
 	Skips        uint64 `cbor:"16,keyasint,omitempty"`
 	HasRollbacks bool   `cbor:"17,keyasint,omitempty"`
+	// Settled is the result of the newest rollback of an object in the mode fields, up to this one.
+	Settled objects.Settled `cbor:"18,keyasint,omitzero"`
 	// ByActor is the agent that acted for By, if any.
 	ByActor urn.ID `cbor:"20,keyasint,omitempty"`
 }
@@ -84,6 +87,11 @@ func (t target) newest(v state.View, upto uint64) (*reversal, bool) {
 	return r, ok
 }
 
+// settledAt returns the settled part of an object after the first upto audit entries.
+func (t target) settledAt(v state.View, upto uint64) objects.Settled {
+	return state.OrZero(t.newest(v, upto)).Settled
+}
+
 // newestEntry is greater than the sequence of all entries, including the entries of the current command.
 const newestEntry = canon.MaxInt
 
@@ -116,8 +124,8 @@ type lookback struct {
 	target
 	at      *reversal
 	started bool
-	// some reports whether the entity was ever rolled back, once started is set.
-	some bool
+	// latest is the newest rollback of the entity, if it has one, once started is set.
+	latest *reversal
 	// upto is the last audit entry that the rollback before at can have.
 	upto  uint64
 	steps int
@@ -152,6 +160,17 @@ func (l *lookback) undoneBy(v state.View, sequence uint64, action string) (*reve
 	return l.at, nil
 }
 
+// newestOfAll returns the newest rollback of the entity before the current call; nil if there is none.
+func (l *lookback) newestOfAll(v state.View) *reversal {
+	if l.started {
+		return l.latest
+	}
+
+	r, _ := l.newest(v, newestEntry)
+
+	return r
+}
+
 // advance reads the next rollback that can concern an entry.
 func (l *lookback) advance(v state.View, wanted uint64) {
 	if l.at != nil && l.at.Skips != 0 && wanted < l.at.oldest() {
@@ -177,7 +196,7 @@ func (l *lookback) advance(v state.View, wanted uint64) {
 		l.listed = map[uint64]*reversal{}
 	}
 
-	l.some = true
+	l.latest = cmp.Or(l.latest, l.at)
 	l.upto = l.at.From
 	if l.at.Entries != nil || l.listed[l.at.Sequence] != nil { // it has no range, or is undone itself
 		l.upto = l.at.Sequence - 1
@@ -221,7 +240,7 @@ func (t target) unchangedSince(tx *op.Tx, after, upto uint64, view state.View, c
 			return false
 		}
 		// Within one call, changes before and after the rollback cannot be distinguished.
-		restoresBase := !r.KeptLater && (contentOnly || !r.KeptOwner)
+		restoresBase := !r.KeptLater && !r.KeptHidden && (contentOnly || !r.KeptOwner)
 		alike = r.Revision < tx.Revision() && restoresBase && unchanged(tx.Past(r.Revision), view)
 		if alike {
 			view = tx.Past(r.Base)

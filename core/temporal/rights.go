@@ -59,7 +59,13 @@ func (r *rollback) checkRights(t target, e *chain.Entry) error {
 			d = owner
 		}
 	}
+
 	forAllEntries := d.Allowed
+	if !d.Allowed && r.isOwnContentRollback(e) {
+		if owner := t.asOrgOwner(r.view); owner.Allowed {
+			d = owner
+		}
+	}
 	if !d.Allowed && d.DeniedBy == "" {
 		if merger := r.decideInMerge(t, e); merger.Allowed {
 			d = merger

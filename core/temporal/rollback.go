@@ -96,6 +96,10 @@ type step struct {
 }
 
 func execute(tx *op.Tx, in request) (Outcome, error) {
+	if in.Mode == Fields {
+		tx.MarkBulk()
+	}
+
 	r := newRollback(tx, in)
 	for {
 		err := tx.AttemptOrPreview(in.DryRun, r.run)
@@ -161,6 +165,7 @@ func (r *rollback) run() error {
 		apply = r.previewSteps
 	}
 
+	public := r.findPublicAccess()
 	if err := apply(); err != nil {
 		return err
 	}
@@ -170,6 +175,10 @@ func (r *rollback) run() error {
 	}
 
 	if err := r.checkCascades(); err != nil {
+		return err
+	}
+
+	if err := r.checkPublicAccess(public); err != nil {
 		return err
 	}
 
@@ -377,7 +386,8 @@ func (r *rollback) checkConflict(s *step) *fault.Fault {
 	}
 
 	view, upto := r.view.View, uint64(newestEntry)
-	rolledBack := r.lookback(s.target).some
+	latest := r.lookback(s.target).latest
+	rolledBack := latest != nil && (r.in.Mode != Fields || latest.Revision > s.base)
 	if !rolledBack {
 		upto = 0
 	}

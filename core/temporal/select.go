@@ -61,12 +61,17 @@ func (in *CreateInput) isStep() bool {
 
 // prepare finds the audit entries that the call selects.
 func (in *CreateInput) prepare(env op.Env) error {
-	if in.Target != "" {
-		return nil
-	}
 	return op.Inspect(env, func(v *op.View) (err error) {
 		if in.selectsScope() && !feature.FieldUndo.Enabled(v) {
 			return fault.InvalidInput("/scope_id", "one-of", "scope_id needs request_id or actor_id below feature level 13")
+		}
+
+		if len(in.Ranges) > maxEntries && !feature.FieldUndo.Enabled(v) { // other nodes may refuse the entry
+			return fault.InvalidInput("/ranges", "max", "must have at most 500 items below feature level 13")
+		}
+
+		if in.Target != "" {
+			return nil
 		}
 
 		if in.Mode == Fields && in.selects() {
@@ -282,6 +287,7 @@ func (s *selector) mayRead(t target) bool {
 	may, known := s.readable[t]
 	if !known {
 		v := *s.view
+		v.Now = state.ForSingleUse(v.Now)
 		if s.in.RequestID == "" && v.OrgID() != op.Personal {
 			v.Caller.OrgID = v.OrgID() // like its key, the header of an organization selects nothing cluster-wide
 		}
@@ -299,7 +305,8 @@ func (in *request) selected(v *op.View, e *chain.Entry) bool {
 		return in.inHome(v, e)
 	case in.selectsScope():
 		// The work in an environment is not a part of the organization's data until it is promoted.
-		isLive := e.ScopeID == "" || e.ScopeID == in.ScopeID || e.Action == objects.ActionPromote
+		isLive := e.ScopeID == "" || e.ScopeID == in.ScopeID || e.Action == objects.ActionPromote ||
+			partOf(e) == mergedObject
 
 		return e.Entity == op.EntityObject && isLive && fact(e, factPeriod) != in.period()
 	case in.RequestID != "":

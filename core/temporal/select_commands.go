@@ -9,7 +9,6 @@ import (
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/grants"
-	"github.com/weir-store/weir/core/objects/references"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -50,6 +49,9 @@ type commandPage struct {
 	used     load
 	hasRoot  bool
 	looks    map[target]*lookback
+	// commands and cancelled have the results of commandOf and cancelsOut.
+	commands  map[commandKey][]*chain.Entry
+	cancelled map[commandKey]bool
 }
 
 // pageEntity is an entity with a selected entry.
@@ -106,6 +108,7 @@ func (s *selector) newPage(at position) *commandPage {
 	return &commandPage{
 		selector: s, at: at, out: &Selection{Sequences: []uint64{}},
 		taken: map[uint64]bool{}, entities: map[target]*pageEntity{}, looks: map[target]*lookback{},
+		commands: map[commandKey][]*chain.Entry{}, cancelled: map[commandKey]bool{},
 	}
 }
 
@@ -138,7 +141,7 @@ func (p *commandPage) fill(takesAhead bool) (next uint64) {
 			return false
 		}
 
-		if !p.taken[e.Sequence] && p.matches(e) && !p.isHandled(e) {
+		if !p.taken[e.Sequence] && p.matches(e) && !p.isHandled(e) && !p.cancelsOut(e) {
 			pending = append(pending, e)
 		}
 
@@ -236,13 +239,13 @@ func (p *commandPage) eachAbout(t target, before uint64, fn func(e *chain.Entry)
 	f.TargetID = t.id
 	f.Entity = t.entity.Name
 	audit.Walk(p.view, f, before, true, func(e *chain.Entry) bool {
-		return e.TargetID != t.id || !p.matches(e) || fn(e)
+		return e.TargetID != t.id || !p.matches(e) || p.cancelsOut(e) || fn(e)
 	})
 }
 
 // aheadOf returns the entries that are taken ahead with the newest entry about an entity.
 func (p *commandPage) aheadOf(t target, newest *chain.Entry) (ahead []*chain.Entry) {
-	if newest.Action != "update" || t.entity != objects.Past || !p.mayHaveOlder(newest) || !p.isSingleUpdate(newest) {
+	if t.entity != objects.Past || !p.mayHaveOlder(newest) || !p.isSingleUpdate(newest) {
 		return nil
 	}
 
@@ -262,21 +265,29 @@ func (p *commandPage) aheadOf(t target, newest *chain.Entry) (ahead []*chain.Ent
 }
 
 // mayHaveOlder reports whether the version before an update can belong to the selection. That saves the search for most
-// objects of a rewrite.
+// objects of a rewrite and of its undo.
 func (p *commandPage) mayHaveOlder(e *chain.Entry) bool {
+	if isRollback(e) || audit.IsRow(e) {
+		return p.in.RequestID == ""
+	}
+
 	x, ok := objects.FindVersion(p.view.Now, e.TargetID, numberFact(e, "before_version"))
 
-	return ok && x.CreatedAt >= p.in.Since && !isRow(e)
+	return ok && x.CreatedAt >= p.in.Since
 }
 
 // isSingleUpdate reports whether an entry is the update of an object by a command that has changed nothing else.
 func (p *commandPage) isSingleUpdate(e *chain.Entry) bool {
-	if e.Entity != op.EntityObject || e.Action != "update" || partOf(e) != "" {
+	if !p.onlyUpdates(e) {
 		return false
 	}
 
+	if isRollback(e) {
+		return len(p.commandOf(e)) == 1
+	}
+
 	isSingle := true
-	if !isRow(e) {
+	if !audit.IsRow(e) {
 		eachSibling(p.view, e, func(*chain.Entry) bool {
 			isSingle = false
 			return false
@@ -284,6 +295,26 @@ func (p *commandPage) isSingleUpdate(e *chain.Entry) bool {
 	}
 
 	return isSingle
+}
+
+// onlyUpdates reports whether an entry has changed the data of an active object, and not its lifecycle.
+func (p *commandPage) onlyUpdates(e *chain.Entry) bool {
+	if e.Entity != op.EntityObject || partOf(e) != "" {
+		return false
+	}
+
+	if !isRollback(e) {
+		return e.Action == "update"
+	}
+
+	isActive := true
+	for _, revision := range [...]uint64{e.Revision - 1, e.Revision} {
+		p.view.AtRevision(revision, func(past state.View) {
+			isActive = isActive && state.OrZero(objects.Find(past, e.TargetID)).Lifecycle == objects.Active
+		})
+	}
+
+	return isActive
 }
 
 // take adds the entries of whole commands, unless the call has no room for them.
@@ -316,7 +347,7 @@ func (p *commandPage) take(entries []*chain.Entry, takesAhead bool) bool {
 
 		known.isTaken = true
 		p.taken[e.Sequence] = true
-		p.hasRoot = p.hasRoot || references.HasCascade(p.view.Now, e)
+		p.hasRoot = p.hasRoot || p.mayHaveReferrers(e)
 		p.out.Sequences = append(p.out.Sequences, e.Sequence)
 	}
 
@@ -368,18 +399,18 @@ func (p *commandPage) sizeOfChange(t target, e *chain.Entry) int {
 		size = max(size, state.OrZero(objects.FindVersion(p.view.Now, t.id, number)).Size)
 	}
 
-	if p.view.Mask(t.id) == nil {
+	v := *p.view
+	v.Now = state.ForSingleUse(v.Now)
+	if v.Mask(t.id) == nil {
 		return int(size)
 	}
 
-	const block = 4 << 10
-
-	return min(int(size/block+1)*block, canon.MaxContent)
+	return min(int(objects.RoundedSize(size)), canon.MaxContent)
 }
 
 // findOutside notes a change of the same command that the scope of the selection leaves out, and that is in effect.
 func (p *commandPage) findOutside(e *chain.Entry) {
-	if p.in.ScopeID == "" || p.in.Split || isRow(e) {
+	if p.in.ScopeID == "" || p.in.Split || audit.IsRow(e) {
 		return
 	}
 

@@ -36,6 +36,7 @@ func loadedSize(k *op.EntityState) uint64 {
 }
 
 // noteSizeBefore saves the search of sizeAt for the revision before an entry, if that is the first one of its command.
+// Otherwise it makes the search, which the other entries then share.
 func (r *rollback) noteSizeBefore(e *chain.Entry) {
 	if _, known := r.sizes[e.Revision-1]; known {
 		return
@@ -44,6 +45,8 @@ func (r *rollback) noteSizeBefore(e *chain.Entry) {
 	state.Charge(r.tx, state.RecordWork)
 	if previous, ok := audit.EntryAt(r.tx, e.Sequence-1); ok && previous.Revision < e.Revision {
 		r.sizes[e.Revision-1] = previous.Sequence
+	} else {
+		r.sizeAt(e.Revision - 1)
 	}
 }
 

@@ -170,15 +170,19 @@ var ownerIsOffered = fault.Reason("rollback-owner-offered", "an owner who left r
 
 // revertAsWriter is op.Entity.Revert in the mode fields, for entities other than objects.
 func (s *step) revertAsWriter(tx *op.Tx, id urn.ID, past state.View) error {
-	if s.entity.Name == unique.Entity {
+	revert := s.entity.Revert
+	switch {
+	case s.entity.Name == unique.Entity:
 		return unique.Restore(tx, id, past)
-	}
-
-	if s.keepsLater {
+	case s.entity.Name == tenancy.EntityProjection:
+		return s.revertShare(tx, past)
+	case s.keepsLater:
 		return s.revertSettings(tx)
+	case s.entity.Name == tenancy.EntityMembership:
+		revert = tenancy.UndoMembership
 	}
 
-	err := s.entity.Revert(tx, id, past)
+	err := revert(tx, id, past)
 	if tenancy.LacksAcceptedOwner(err) { // the offer is undone with the command, so waiting would not help
 		return fault.New(fault.SoleOwner, "%s", ownerIsOffered)
 	}

@@ -1,6 +1,7 @@
 package tenancy
 
 import (
+	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
@@ -140,11 +141,14 @@ func (h *Header) checkRevert(tx *op.Tx, was *Header) error {
 	if h.Archived {
 		return rollbackConflict("the organization is revoked, which is final; create another")
 	}
-	if h.Suspended != was.Suspended {
+
+	hasAdminCommands := tx.Caller.Holds(op.WriteOrgs) && feature.FieldUndo.Enabled(tx)
+	if h.Suspended != was.Suspended && !hasAdminCommands {
 		if err := tx.RequirePermission("lifecycle_change", op.Scope(h.ID), op.ActAsHost, op.Administer); err != nil {
 			return err
 		}
 	}
+
 	if !sameSettings(h, was) && h.blocksChanges(tx) && was.Frozen {
 		return frozenError(StatusFrozen)
 	}
@@ -242,11 +246,31 @@ func (m *Membership) isFounding(v state.View) bool {
 	return ok && m.Version == 1 && m.Role == Owner && m.PrincipalID == h.OwnerID && m.CreatedAt == h.CreatedAt
 }
 
+// restoredGiver returns the value of OfferedBy for a membership m that returns to the state was.
+type restoredGiver func(m, was *Membership) urn.ID
+
 func revertMembership(tx *op.Tx, id urn.ID, past state.View) error {
+	return restoreMembership(tx, id, past, func(m, _ *Membership) urn.ID { return m.reoffer(tx) })
+}
+
+// UndoMembership is op.Entity.Revert for a membership in the mode fields. A membership that was accepted returns as an
+// offer only if the caller would make an offer by adding the member.
+func UndoMembership(tx *op.Tx, id urn.ID, past state.View) error {
+	return restoreMembership(tx, id, past, func(m, was *Membership) urn.ID {
+		if was.OfferedBy == "" && consent.OfferedBy(tx, m.PrincipalID, m.orgAbove()) == "" {
+			return ""
+		}
+
+		return m.reoffer(tx)
+	})
+}
+
+func restoreMembership(tx *op.Tx, id urn.ID, past state.View, giver restoredGiver) error {
 	m, ok := FindMembership(tx, id)
 	if !ok {
 		return op.NotFound()
 	}
+
 	scope, _ := Find(tx, m.ScopeID)
 	if _, had := Find(past, m.ScopeID); !had {
 		return op.NothingToRevert("the membership was made with the scope, and ends with it")
@@ -255,13 +279,15 @@ func revertMembership(tx *op.Tx, id urn.ID, past state.View) error {
 		return op.NothingToRevert(endsWithPrincipal)
 	}
 	if scope.Kind == KindOrg {
-		return revertInOrg(tx, scope, m.PrincipalID, past)
+		return revertInOrg(tx, scope, m.PrincipalID, past, giver)
 	}
+
 	was, had := FindMembership(past, id)
 	if !had {
 		was = &Membership{Role: m.Role, ExpiresAt: m.ExpiresAt, Extends: m.Extends}
 		was.setEnded(tx, EndRolledBack, tx.Caller.ID)
 	}
+
 	isLive, wasLive := m.Live(tx.Time()), was.Live(tx.Time())
 	switch {
 	case m.content() == was.content() || m.Status == StatusRevoked && was.Status == StatusRevoked:
@@ -271,6 +297,7 @@ func revertMembership(tx *op.Tx, id urn.ID, past state.View) error {
 	case was.Status == StatusActive && !wasLive:
 		return op.NothingToRevert("the membership would have expired by now")
 	}
+
 	if f := checkLastOwner(tx, scope, m, tx.Time()); f != nil && !wasLive {
 		return fault.New(fault.PreconditionFailed, "%s", f.Detail)
 	}
@@ -279,8 +306,9 @@ func revertMembership(tx *op.Tx, id urn.ID, past state.View) error {
 			return err
 		}
 	}
+
 	if wasLive && !isLive {
-		m.OfferedBy = m.reoffer(tx)
+		m.OfferedBy = giver(m, was)
 		m.setGranted(tx)
 	}
 	m.Status, m.ExpiresAt, m.EndReason, m.Extends = was.Status, was.ExpiresAt, was.EndReason, was.Extends

@@ -21,6 +21,20 @@ func newest(v state.View, org, principal urn.ID) *Membership {
 	return nil
 }
 
+// Latest returns the row that represents a membership in a state, or nil. In an organization, that is the member's
+// last row.
+func (m *Membership) Latest(v state.View) *Membership {
+	if urn.IsValid(m.ScopeID, urn.PrefixOrg) {
+		return newest(v, m.ScopeID, m.PrincipalID)
+	}
+
+	if row, ok := FindMembership(v, m.ID); ok {
+		return row
+	}
+
+	return nil
+}
+
 func firstMembership(v state.View, id urn.ID) urn.ID {
 	m, ok := FindMembership(v, id)
 	if !ok {
@@ -54,7 +68,7 @@ func knownInOrg(v state.View, org *Header, m *Membership) op.EntityState {
 
 var sameMember = fault.Reason("the member is what it was", "the member already has this role and status")
 
-func revertInOrg(tx *op.Tx, org *Header, principal urn.ID, past state.View) error {
+func revertInOrg(tx *op.Tx, org *Header, principal urn.ID, past state.View, giver restoredGiver) error {
 	is, was := newest(tx, org.ID, principal), newest(past, org.ID, principal)
 	if is.roleAndStatus() == was.roleAndStatus() {
 		return op.NothingToRevert(sameMember)
@@ -84,7 +98,7 @@ func revertInOrg(tx *op.Tx, org *Header, principal urn.ID, past state.View) erro
 		return actor.revertToNone(tx, org, now)
 	}
 	if !isMember {
-		return actor.revertToMember(tx, org, was)
+		return actor.revertToMember(tx, org, was, giver)
 	}
 	return actor.revertRole(tx, org, now, was)
 }
@@ -102,7 +116,7 @@ func (actor *manager) revertToNone(tx *op.Tx, org *Header, m *Membership) error 
 }
 
 // revertToMember starts a new stay with the earlier role and status.
-func (actor *manager) revertToMember(tx *op.Tx, org *Header, was *Membership) error {
+func (actor *manager) revertToMember(tx *op.Tx, org *Header, was *Membership, giver restoredGiver) error {
 	if f := org.CheckOpen(tx); f != nil {
 		return f
 	}
@@ -112,7 +126,10 @@ func (actor *manager) revertToMember(tx *op.Tx, org *Header, was *Membership) er
 	if f := checkPrincipal(tx, org, was.PrincipalID); f != nil {
 		return f
 	}
-	m := org.startStay(tx, was.PrincipalID, tx.Caller.ID, Membership{Role: was.assignedRole(), ExpiresAt: was.ExpiresAt, Extends: was.Extends, OfferedBy: was.reoffer(tx)})
+
+	m := org.startStay(tx, was.PrincipalID, tx.Caller.ID, Membership{
+		Role: was.assignedRole(), ExpiresAt: was.ExpiresAt, Extends: was.Extends, OfferedBy: giver(was, was),
+	})
 	if was.Status == StatusSuspended {
 		m.setStatus(tx, StatusSuspended)
 	}

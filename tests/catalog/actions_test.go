@@ -137,6 +137,10 @@ func (w *isolation) disagreement(o *op.Operation, id string, listed bool) string
 	w.Clock.Advance(time.Second) // frequent denials would not reach the state machine
 	if listed {
 		err := w.tryOut(o, in)
+		if err != nil && strings.Contains(in, `"entry_id"`) && o.Name == "rollback.create" {
+			err = w.tryOut(o, `{"mode":"fields",`+in[1:])
+		}
+
 		if f, refused := fault.Of(err); refused && !isAboutInput(o, f) {
 			return "it is listed, but refused: " + err.Error()
 		}

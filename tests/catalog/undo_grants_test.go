@@ -237,17 +237,82 @@ func TestUndoRestoresTheGrantsOfAnArchivedServiceAccount(t *testing.T) {
 	p.answers(`ida scope.is_member {"id":"$shared","principal_id":"$bot"}`, "true", true)
 }
 
+func TestUndoReturnsAnOwnerAsAddingItWould(t *testing.T) {
+	const (
+		leave  = `una membership.self_leave {"id":"$owner"}`
+		remove = `host membership.admin_remove {"id":"$owner"}`
+	)
+
+	for name, c := range map[string]struct {
+		change, caller string
+		isOffer        bool
+	}{
+		"left, by an owner":  {leave, "otto", true},
+		"left, by a host":    {leave, "host", false},
+		"removed, by a host": {remove, "host", false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			start := func() *scenarioStore {
+				p := newAcme(t)
+				p.do(`una membership.change_role {"id":"$mem","new_role":"owner"}`)
+				p.change("end", c.change)
+
+				return p
+			}
+
+			add := c.caller + ` org.add_member {"id":"$org","usr_id":"$una","role":"owner"}`
+			start().answers(add, `"accepted":false`, c.isOffer)
+
+			p := start()
+			out := p.mustUndo(c.caller, "end", "")
+			p.answers(`una offer.list {}`, `"$org"`, c.isOffer)
+			if c.isOffer {
+				p.do(`una offer.list {} offer=items.0.id`)
+				wantWarning(t, out, p.names["offer"]+" returns as an offer")
+			} else if strings.Contains(fmt.Sprint(out.Warnings), "offer") {
+				t.Errorf("got the warnings %q, want none about an offer", out.Warnings)
+			}
+		})
+	}
+}
+
+func TestUndoByAHostAcceptsNoOffer(t *testing.T) {
+	p := newAcme(t)
+	p.do(`host user.create {} new=id`)
+	p.do(`una org.add_member {"id":"$org","usr_id":"$new","role":"member"} offer=id`)
+	p.change("decline", `new offer.decline {"id":"$offer"}`)
+
+	p.mustUndo("host", "decline", "")
+	p.answers(`new offer.list {}`, `"$org"`, true)
+}
+
 func TestUndoOfAnOwnersDepartureNeedsItsConsent(t *testing.T) {
 	p := newAcme(t)
 	p.change("leave", `una membership.self_leave {"id":"$owner","transfer_to":"$otto"}`)
 
-	p.refusesUndo("host", "leave", fault.SoleOwner, "returns as an offer")
+	p.runner("otto")
+	p.refusesUndo("otto", "leave", fault.SoleOwner, "returns as an offer")
 
-	p.mustUndo("host", "leave", `,"partial":true,"split":true`)
+	wantWarning(t, p.mustUndo("otto", "leave", inParts), "returns as an offer")
 	p.do(`una offer.list {} offer=items.0.id`)
 	p.do(`una offer.accept {"id":"$offer"}`)
-	p.mustUndo("host", "leave", "")
+	p.mustUndo("otto", "leave", "")
 	p.answers(`otto org.members {"id":"$org","status":"active"}`, `"member"`, true)
+}
+
+func TestHostUndoesAnOwnersDepartureInOneCall(t *testing.T) {
+	p := newAcme(t)
+	before := p.observe(scenario{})
+	p.change("leave", `una membership.self_leave {"id":"$owner","transfer_to":"$otto"}`)
+
+	p.answers(`host rollback.create {"request_id":"leave"}`, "sole-owner", true)
+	p.mustUndo("host", "leave", "")
+	p.answers(`una offer.list {}`, `"$org"`, false)
+	for _, name := range p.differences(before, p.observe(scenario{}), temporal.Outcome{}) {
+		if strings.HasPrefix(name, "membership") {
+			t.Errorf("after the undo: got a difference in %s, want none", name)
+		}
+	}
 }
 
 func TestNoUndoRevokesAnOrganizationWithContent(t *testing.T) {

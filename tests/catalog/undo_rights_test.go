@@ -1,6 +1,7 @@
 package catalog_test
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -8,38 +9,48 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/google/go-cmp/cmp"
-
+	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/temporal"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/tests/testkit"
 )
 
-// reverses has the direct reverse of commands whose scenarios have no undo. $made is the ID in the command's result.
-var reverses = map[string]string{
-	"auth.update_me":          `auth.update_me {"display_name":"before"}`,
-	"membership.admin_remove": `org.add_member {"id":"$org","usr_id":"$otto","role":"member"}`,
-	"membership.change_role":  `membership.change_role {"id":"$made","new_role":"member"}`,
-	"membership.self_leave":   `org.add_member {"id":"$org","usr_id":"$una","role":"owner"}`,
-	"org.update":              `org.update {"id":"$org","name":"Acme","slug":"acme"}`,
-	"scope.add_members":       `scope.remove_member {"id":"$team","principal_id":"zoe"}`,
-	"scope.update":            `scope.update {"id":"$team","metadata":{"color":null}}`,
+// reverses has the direct reverse of commands whose scenarios lack a complete one. $result is the ID in the command's
+// result, and $created the principal that it has created.
+var reverses = map[string][]string{
+	"auth.update_me":          {`auth.update_me {"display_name":"before"}`},
+	"auth.verify":             {archiveCreated},
+	"invitation.accept":       {`membership.admin_remove {"id":"$mem"}`, archiveCreated},
+	"membership.admin_remove": {`org.add_member {"id":"$org","usr_id":"$otto","role":"member"}`},
+	"membership.change_role":  {`membership.change_role {"id":"$result","new_role":"member"}`},
+	"membership.self_leave":   {`org.add_member {"id":"$org","usr_id":"$una","role":"owner"}`},
+	"offer.decline":           {`scope.add_member {"id":"$team","principal_id":"bob","role":"viewer"}`},
+	"org.admin_reinstate":     {`org.admin_suspend {"id":"$org"}`},
+	"org.admin_suspend":       {`org.admin_reinstate {"id":"$org"}`},
+	"org.transfer_ownership": {
+		`org.transfer_ownership {"id":"$org","from_mem_id":"$new_owner","to_mem_id":"$old_owner"}`,
+	},
+	"org.update":        {`org.update {"id":"$org","name":"Acme","slug":"acme"}`},
+	"principal.archive": {`scope.remove_member {"id":"$team","principal_id":"bob","role":"owner"}`},
+	"principal.create":  {archiveCreated},
+	"scope.add_members": {`scope.remove_member {"id":"$team","principal_id":"zoe"}`},
+	"scope.update":      {`scope.update {"id":"$team","metadata":{"color":null}}`},
+	"user.create":       {archiveCreated},
 }
 
-// stays has the reversible commands that their least privileged callers cannot undo, with the reason.
-var stays = map[string]string{
-	"auth.verify":              "only cluster administrators archive users",
-	"invitation.accept":        "the scenario creates a user",
-	"notification.unsubscribe": "the bearer of the link is not the user",
-	"offer.decline":            "only the giver can make the offer again",
-	"org.transfer_ownership":   "the previous owner is an admin now",
-	"principal.archive":        "only the owners of a scope end the membership of a successor",
-	"principal.create":         "only cluster administrators archive users",
-	"user.create":              "only cluster administrators archive users",
+const archiveCreated = `principal.archive {"id":"$created"}`
+
+// resultNames has the further members of a command's result that its reverse needs, as NAME=PATH.
+var resultNames = map[string]string{
+	"org.transfer_ownership": "new_owner=to_membership.id old_owner=from_membership.id",
 }
+
+// tokenOwners has the user on whose behalf a command acts, if it ignores its caller and takes a token instead.
+var tokenOwners = map[string]string{"notification.unsubscribe": "bob"}
 
 // candidate is a caller with one role in all scopes of a scenario, or with one cluster permission.
 type candidate struct {
@@ -117,7 +128,7 @@ func (p *scenarioStore) inRequest(id string, x step) (op.JSON, error) {
 		return nil, err
 	}
 
-	for pair := range strings.FieldsSeq(x.name + "=" + x.member) {
+	for pair := range strings.FieldsSeq(x.name + "=" + x.member + " " + resultNames[x.op]) {
 		if name, path, _ := strings.Cut(pair, "="); name != "" {
 			p.names[name] = member(p.t, reply.Output, path)
 		}
@@ -127,7 +138,7 @@ func (p *scenarioStore) inRequest(id string, x step) (op.JSON, error) {
 		ID string `json:"id"`
 	}
 	if op.Unmarshal(reply.Output, &made) == nil && made.ID != "" {
-		p.names["made"] = made.ID
+		p.names["result"] = made.ID
 	}
 
 	return reply.Output, nil
@@ -159,17 +170,22 @@ func (x step) by(caller string) step {
 	return x
 }
 
-// reverseOf returns the direct reverse of the call of a scenario; nil if it has none.
-func reverseOf(sc scenario) *step {
-	if line := reverses[sc.call.op]; line != "" {
-		return new(parse("caller " + line))
+// reverseOf returns the direct reverse of the call of a scenario; nil if none is known.
+func reverseOf(sc scenario) (steps []step) {
+	for _, line := range reverses[sc.call.op] {
+		steps = append(steps, parse("caller "+line))
 	}
 
-	return sc.undo
+	if steps == nil && sc.undo != nil {
+		return []step{*sc.undo}
+	}
+
+	return steps
 }
 
 // Each reversible command is made by the caller of its scenario, and by the least privileged callers that can make it.
-// Those that could also make the reverse change undo it, and then undo the undo.
+// Those that could also make the reverse change undo it, and then undo the undo. Each time, the result must name all
+// that differs from the earlier state.
 func TestWritersUndoTheirChanges(t *testing.T) {
 	t.Parallel()
 
@@ -180,6 +196,7 @@ func TestWritersUndoTheirChanges(t *testing.T) {
 
 		start := func(t *testing.T) *scenarioStore { return play(t, testkit.New(t), seed, sc) }
 		own, _, _ := strings.Cut(strings.ReplaceAll(sc.call.as, "+", "@"), "@")
+		own = cmp.Or(tokenOwners[o.Name], own)
 		t.Run(own, func(t *testing.T) {
 			checkUndo(t, sc, start, func(*scenarioStore) string { return own })
 		})
@@ -206,79 +223,103 @@ func TestWritersUndoTheirChanges(t *testing.T) {
 
 // checkUndo lets a caller make the change of a scenario, undo it, and undo that.
 func checkUndo(t *testing.T, sc scenario, start func(*testing.T) *scenarioStore, caller func(*scenarioStore) string) {
-	canReverse := true
-	if reverse := reverseOf(sc); reverse != nil {
-		p := start(t)
-		as := caller(p)
-		if _, err := p.inRequest("change", sc.call.by(as)); err != nil {
-			t.Fatalf("%s: %v", sc.call.op, err)
-		}
-
-		_, err := p.run(reverse.by(as), "")
-		canReverse = err == nil
-	}
-
 	p := start(t)
 	call := sc.call.by(caller(p))
 	p.runner(call.as) // it creates the key
-	shown := p.shownBy(sc)
-	before := p.Engine.Published()
+	before := p.observe(sc)
 	if _, err := p.inRequest("change", call); err != nil {
 		t.Fatalf("%s: %v", call.op, err)
 	}
 
-	after := p.Engine.Published()
+	after := p.observe(sc)
 	first := p.size()
 	out, err := p.undoRequest(call.as, "change", "")
-	switch reason := stays[call.op]; {
-	case err != nil && (!canReverse || reason != "") && !isBug(err):
-		p.compare("after a refused undo", after)
-		return
-	case err != nil:
-		t.Fatalf("the undo of %s: got %v, want success", call.op, err)
-	case len(out.RolledBack) == 0:
+	if err != nil {
+		if other := start(t); isBug(err) || other.canReverse(sc, caller(other)) {
+			t.Fatalf("the undo of %s: got %v, want success", call.op, err)
+		}
+
+		p.wantState("after a refused undo", sc, after, temporal.Outcome{})
+		if out, err = p.undoRequest(call.as, "change", inParts); err != nil {
+			p.wantState("after a refused undo in parts", sc, after, temporal.Outcome{})
+			return
+		}
+	} else if len(out.RolledBack) == 0 {
 		t.Errorf("the undo of %s: got %+v, want changes that are rolled back", call.op, out)
 	}
 
-	p.compare("after the undo", before)
-	if diff := cmp.Diff(shown, p.shownBy(sc)); diff != "" && len(out.Warnings) == 0 {
-		t.Errorf("%s after the undo (-before +after):\n%s", sc.show.op, diff)
-	}
-
-	isFinal := slices.ContainsFunc(p.entries(first), final) || len(out.Warnings) > 0
-	if _, err = p.undoRequest(call.as, "undo-change", ""); err == nil && !isFinal {
-		p.compare("after the undo of the undo", after)
-	} else if err != nil && !isFinal && canReverse {
-		t.Errorf("the undo of the undo of %s: got %v, want success", call.op, err)
+	p.wantState("after the undo", sc, before, out)
+	if len(out.RolledBack) > 0 {
+		p.checkRedo(sc, call.as, after, p.entries(first))
 	}
 
 	p.Verify()
 }
 
+const inParts = `,"partial":true,"split":true`
+
+// checkRedo undoes an undo with some audit entries, and compares the state with that after the change.
+func (p *scenarioStore) checkRedo(sc scenario, as string, after observation, undo []*chain.Entry) {
+	undone := p.observe(sc)
+	out, err := p.undoRequest(as, "undo-change", "")
+	if err == nil {
+		p.wantState("after the undo of the undo", sc, after, out)
+		return
+	}
+
+	if isBug(err) || !slices.ContainsFunc(undo, p.endsForGood) {
+		p.t.Fatalf("the undo of the undo of %s: got %v, want success", sc.call.op, err)
+	}
+
+	p.wantState("after a refused undo of the undo", sc, undone, temporal.Outcome{})
+}
+
+// endsForGood reports whether an entry of a rollback has ended a record that no command brings back.
+func (p *scenarioStore) endsForGood(e *chain.Entry) (ends bool) {
+	if e.Entity != op.EntityScope || !urn.IsValid(e.TargetID, urn.PrefixOrg) {
+		return final(e)
+	}
+
+	p.look(func(v state.View) { ends = state.OrZero(tenancy.Find(v, e.TargetID)).Archived })
+
+	return ends
+}
+
+// canReverse makes the change of a scenario, and reports whether the same caller can then make the direct reverse.
+// Without a known reverse, it assumes so. A refusal counts only if the caller lacks a right.
+func (p *scenarioStore) canReverse(sc scenario, as string) bool {
+	first := p.size()
+	if _, err := p.inRequest("change", sc.call.by(as)); err != nil {
+		p.t.Fatalf("%s: %v", sc.call.op, err)
+	}
+
+	for _, e := range p.entries(first) {
+		if e.Entity == op.EntityPrincipal && e.Action == "create" {
+			p.names["created"] = string(e.TargetID)
+		}
+	}
+
+	for _, reverse := range reverseOf(sc) {
+		_, err := p.run(reverse.by(as), "")
+		if err == nil {
+			continue
+		}
+
+		succeeds := func(other string) bool {
+			_, err := p.run(reverse.by(other), "")
+			return err == nil
+		}
+		others := []string{"root", "host", "alice", "bob", "una"}
+		if !fault.Is(err, fault.PermissionDenied) && !slices.ContainsFunc(others, succeeds) {
+			p.t.Fatalf("the reverse %s: got %v, want success for some caller, or a denial", reverse.op, err)
+		}
+
+		p.t.Logf("the caller cannot make the reverse %s: %v", reverse.op, err)
+
+		return false
+	}
+
+	return true
+}
+
 func isBug(err error) bool { return fault.Is(err, fault.Internal) }
-
-// shownBy returns the answer to the query of a scenario; nil if it has none.
-func (p *scenarioStore) shownBy(sc scenario) any {
-	if sc.show == nil {
-		return nil
-	}
-
-	return withoutAuthors(lastingOr(p.t, p, *sc.show))
-}
-
-// withoutAuthors removes the members that name the caller of the last change.
-func withoutAuthors(v any) any {
-	switch v := v.(type) {
-	case map[string]any:
-		maps.DeleteFunc(v, func(name string, _ any) bool { return strings.HasSuffix(name, "_by") })
-		for _, value := range v {
-			withoutAuthors(value)
-		}
-	case []any:
-		for _, item := range v {
-			withoutAuthors(item)
-		}
-	}
-
-	return v
-}

@@ -23,7 +23,7 @@ func noteMerges(c *cobra.Command, runner op.Runner, a agent.Agent) {
 	}
 	filter := audit.Filter{Operation: branch.Merge.Name, ScopeID: objects.HomeOf(a.EnvironmentID), Since: a.CreatedAt}
 	c.PrintErrln("note: merged changes stay live, since they are the writes of their reviewer; " +
-		"to undo a merge, run weir undo --mode fields with its request")
+		"to undo a merge, run weir undo with its request")
 	c.PrintErrf("  to list the merges of the agent's branch: weir audit entries --operation %s --scope-id %s -o wide\n", filter.Operation, filter.ScopeID)
 	in := audit.EntriesInput{Filter: filter, Order: "-sequence", Changes: true, Paging: op.Paging{Limit: op.MaxLimit}}
 	page, _ := audit.Entries.Call(c.Context(), runner, in) // the note is complete without them

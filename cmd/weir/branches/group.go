@@ -1,10 +1,10 @@
 package branches
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/weir-store/weir/core/environments/branch"
+	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -71,8 +71,9 @@ func fold(changes []*branch.Change, bodyOf func(*branch.Change) string) (entries
 	return entries
 }
 
-// splitCommands returns a warning for each atomic command of which a merge takes only a part.
-func splitCommands(all []*branch.Change, isMerged func(*branch.Change) bool) (warnings []string) {
+// splitCommands returns a finding for each atomic command of which a merge takes only a part. A dry run cannot
+// replace it, since the node sees one step and reports one object for each item.
+func splitCommands(all []*branch.Change, isMerged func(*branch.Change) bool) (found []op.GuardFinding) {
 	merged := map[uint64]urn.ID{}
 	for _, c := range slices.Backward(all) {
 		for _, r := range c.Requests {
@@ -85,12 +86,17 @@ func splitCommands(all []*branch.Change, isMerged func(*branch.Change) bool) (wa
 	for _, c := range all {
 		for _, r := range c.Requests {
 			if id, isSplit := merged[r.Command]; isSplit && !isMerged(c) {
-				const format = "one command has changed %s together with %s, whose change the merge leaves out"
-				warnings = append(warnings, fmt.Sprintf(format, id, c.ID))
+				found = append(found, branch.Split{LeftOut: c.ID}.Finding(id))
 				delete(merged, r.Command)
 			}
 		}
 	}
 
-	return warnings
+	isLeftOut := func(c *branch.Change) bool { return !isMerged(c) }
+	long := slices.IndexFunc(all, func(c *branch.Change) bool { return c.MoreRequests && isMerged(c) })
+	if long >= 0 && slices.ContainsFunc(all, isLeftOut) {
+		found = append(found, branch.Split{}.Finding(all[long].ID))
+	}
+
+	return found
 }

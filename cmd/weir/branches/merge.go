@@ -91,9 +91,10 @@ func (m *merge) perform(_ *cobra.Command, runner op.Runner, call *op.Call) error
 	// Nodes of earlier releases lack the field, and their diffs have no scopes.
 	r.input.ProposedScopes = slices.ContainsFunc(changes, func(c *branch.Change) bool { return c.ScopeID != "" })
 	r.expect(changes, m.resolve)
+	r.mergesAll = !slices.ContainsFunc(all, func(c *branch.Change) bool { return !r.merged[c.ID] })
 	steps := plan(changes, m.resolve)
 	splits := splitCommands(all, func(c *branch.Change) bool { return r.merged[c.ID] })
-	if err := m.review(r, changes, len(steps), splits); err != nil {
+	if err := m.review(r, changes, steps, splits); err != nil {
 		return err
 	}
 
@@ -169,7 +170,7 @@ func idsIn(changes []*branch.Change, flag string, texts []string) (map[urn.ID]bo
 }
 
 // review shows the changes, and returns an error unless they are to be merged.
-func (m *merge) review(r *run, changes []*branch.Change, steps int, splits []string) error {
+func (m *merge) review(r *run, changes []*branch.Change, steps [][]branch.Item, splits []op.GuardFinding) error {
 	c := m.command
 	confirmed := m.yes || m.state != "" || r.input.DryRun || len(changes) == 0
 	asks := !confirmed && terminal.Is(c.InOrStdin()) && terminal.Is(c.ErrOrStderr())
@@ -192,9 +193,17 @@ func (m *merge) review(r *run, changes []*branch.Change, steps int, splits []str
 		m.warnOfNewObjects(&r.input, changes)
 	}
 
-	for _, warning := range splits {
-		c.PrintErrf("warning: %s (%s)\n", warning, branch.CodeSplit)
-		r.leftOut = append(r.leftOut, leftOutIn(warning))
+	if !confirmed { // otherwise the result reports them
+		splits = append(splits, r.splitsByField(steps)...)
+	}
+
+	for _, f := range splits {
+		if slices.Contains(r.leftOut, f.ObjectID) {
+			continue
+		}
+
+		c.PrintErrf("warning: %s (%s)\n", f.Detail, f.Code)
+		r.leftOut = append(r.leftOut, f.ObjectID)
 	}
 
 	switch {
@@ -204,7 +213,7 @@ func (m *merge) review(r *run, changes []*branch.Change, steps int, splits []str
 		const fix = "review the diff, then add --state with its digest, or --yes"
 		return &failure.UsageError{Problem: "confirming the merge requires a terminal", Fix: fix}
 	}
-	return terminal.Confirm(c, m.question(len(changes), steps))
+	return terminal.Confirm(c, m.question(len(changes), len(steps)))
 }
 
 // warnOfNewObjects reports the new objects that get another scope or owner than the flags suggest.

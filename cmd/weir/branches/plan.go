@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/environments/branch"
+	"github.com/weir-store/weir/core/objects/references"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -13,20 +14,33 @@ import (
 // maxItems is the number of items in one call of environment.merge.
 const maxItems = 500
 
-// plan divides changes into the items of several calls. resolve is the value of the flag.
+// plan divides changes into the items of several calls, each of which has room to compare its referrers with the
+// review. resolve is the value of the flag.
 func plan(changes []*branch.Change, resolve string) (steps [][]branch.Item) {
-	var size uint64
+	var size, referrers uint64
 	for _, change := range inMergeOrder(changes) {
 		item := branch.Item{ID: change.ID, State: change.State}
 		if resolve == branch.ResolveReject || len(change.Conflicts) > 0 {
 			item.Resolve = resolve
 		}
-		if len(steps) == 0 || len(steps[len(steps)-1]) == maxItems || size+change.Size > branch.MaxBytes {
-			steps, size = append(steps, nil), 0
+
+		var cascaded uint64
+		if change.Referrers != nil && resolve != branch.ResolveReject {
+			cascaded = change.Referrers.Count
 		}
+
+		isFull := size+change.Size > branch.MaxBytes || referrers+cascaded > references.MaxListed
+		if len(steps) == 0 || len(steps[len(steps)-1]) == maxItems || isFull {
+			steps = append(steps, nil)
+			size = 0
+			referrers = 0
+		}
+
 		steps[len(steps)-1] = append(steps[len(steps)-1], item)
 		size += change.Size
+		referrers += cascaded
 	}
+
 	return steps
 }
 

@@ -133,8 +133,22 @@ func TestMergeWarnsOfACommandThatLosesSomeFields(t *testing.T) {
 	r.patch(r.branch, id, `{"checking":70,"savings":30}`)
 	r.patch("", id, `{"checking":50}`)
 
+	r.expect(2, "environment merge cleanup --resolve original", "several fields of "+id, "requires a terminal")
+
 	out := r.expect(0, "environment merge cleanup --yes --resolve original --except "+first, "several fields of "+id)
 	testkit.EqualText(t, strings.Count(out, "command-split"), 2)
+}
+
+func TestMergeWarnsOnceOfUnexaminedCommands(t *testing.T) {
+	r := newReviewer(t)
+	first := r.createMany(1)
+	id := r.create("", `{}`)
+	for n := range 21 {
+		r.patch(r.branch, id, fmt.Sprintf(`{"n":%d}`, n))
+	}
+
+	out := r.expect(0, "environment merge cleanup --yes --except "+first, "were not examined")
+	testkit.EqualText(t, strings.Count(out, "command-split"), 1)
 }
 
 func TestStepsDoNotCountAsASplitCommand(t *testing.T) {
@@ -145,4 +159,26 @@ func TestStepsDoNotCountAsASplitCommand(t *testing.T) {
 
 	out := r.expect(0, "environment merge cleanup --yes -o json")
 	testkit.EqualText(t, strings.Count(out, "command-split"), 0)
+}
+
+func TestUndoSuggestsTheModeFieldsToAReviewerWithHiddenFields(t *testing.T) {
+	r := newReviewer(t)
+	bob := r.store.User("bob")
+	scope := r.store.Call(bob, "scope.create", `{"name":"Team"}`)["id"]
+	r.store.Call(bob, "scope.add_member", `{"id":%q,"principal_id":"alice","role":"admin"}`, scope)
+	const ticket = `{"type":"ticket","data":{"n":1,"who":"x"},"scope_id":%q,"level":%q}`
+	const hide = `{"name":"h","rule_type":"redaction","effect":"deny","scope_id":%q,` +
+		`"conditions":{"redactions":{"who":{"strategy":"omit"}}}}`
+	rule := r.store.Call(bob, "rule.create", hide, scope)["id"]
+	r.store.Call(bob, "rule.bind", `{"id":%q,"target_type":"scope","target_id":%q}`, rule, scope)
+
+	for _, level := range []string{"admin", "write"} {
+		id := r.store.Call(bob, "object.create", ticket, scope, level)["id"].(string)
+		r.patch(r.branch, id, `{"n":2}`)
+		request := r.expect(0, "environment merge cleanup --yes -o jsonpath=.request_id")
+
+		r.expect(4, "undo "+request, "--mode fields")
+		r.expect(4, "rollback create --request-id "+request, "--mode fields")
+		r.expect(0, "undo --mode fields "+request)
+	}
 }

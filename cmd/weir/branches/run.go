@@ -32,9 +32,10 @@ type run struct {
 	input branch.MergeInput
 	// done has the results of the successful calls.
 	done outcome
-	// merged has the objects whose whole change the steps take, and referrers the reviewed referrers of each deletion.
-	merged    map[urn.ID]bool
-	referrers map[urn.ID][]urn.ID
+	// merged has the objects whose whole change the steps take.
+	merged map[urn.ID]bool
+	// mergesAll reports that these are all changes of the diff.
+	mergesAll bool
 	// leftOut has the objects that the review has reported as the missing part of a command.
 	leftOut []urn.ID
 }
@@ -42,46 +43,15 @@ type run struct {
 // expect notes the changes that the steps will have. resolve is the value of the flag.
 func (r *run) expect(changes []*branch.Change, resolve string) {
 	r.merged = map[urn.ID]bool{}
-	r.referrers = map[urn.ID][]urn.ID{}
 	for _, c := range changes {
 		loses := resolve == branch.ResolveOriginal && len(c.Conflicts) > 0
 		r.merged[c.ID] = resolve != branch.ResolveReject && !loses
-		if c.Referrers != nil {
-			r.referrers[c.ID] = c.Referrers.IDs
-		}
 	}
-}
-
-// maxReferrers is the length of referrer_ids.
-const maxReferrers = 5000
-
-// referrersOf returns the member referrer_ids for some items; nil if they have no referrers.
-func (r *run) referrersOf(items []branch.Item) *[]urn.ID {
-	var ids []urn.ID
-	for _, item := range items {
-		ids = append(ids, r.referrers[item.ID]...)
-	}
-
-	if len(ids) == 0 {
-		return nil
-	}
-
-	return new(ids[:min(len(ids), maxReferrers)])
 }
 
 // isBetweenSteps reports whether a finding is about a command whose other part is in another step.
 func (r *run) isBetweenSteps(f op.GuardFinding) bool {
-	return f.Code == branch.CodeSplit && r.merged[leftOutIn(f.Detail)]
-}
-
-// leftOutIn returns the object whose change is left out, given the text about a split command.
-func leftOutIn(text string) urn.ID {
-	ids := objectID.FindAllString(text, -1)
-	if len(ids) == 0 {
-		return ""
-	}
-
-	return urn.ID(ids[len(ids)-1])
+	return f.Code == branch.CodeSplit && (r.merged[f.ObjectID] || (f.ObjectID == "" && r.mergesAll))
 }
 
 // warn prints the warnings of a call, and removes the findings that hold only for its step.
@@ -91,7 +61,7 @@ func (r *run) warn(reply op.Reply, merged *branch.Merged) {
 
 	var printed op.Examined
 	printed.SetFindings(slices.DeleteFunc(slices.Clone(found), func(f op.GuardFinding) bool {
-		return f.Code == branch.CodeSplit && slices.Contains(r.leftOut, leftOutIn(f.Detail))
+		return f.Code == branch.CodeSplit && slices.Contains(r.leftOut, f.ObjectID)
 	}))
 	reply.Output, _ = op.Marshal(printed) // it has only texts
 	verbs.Warn(r.command, &reply)
@@ -144,17 +114,64 @@ func (r *run) mergeSteps(changes []*branch.Change, steps [][]branch.Item) error 
 }
 
 // sendStep merges some items. The idempotency key depends on them, since a repeated command divides the remaining changes anew.
-func (r *run) sendStep(items []branch.Item, dryRun bool) (_ branch.Merged, replayed bool, err error) {
+func (r *run) sendStep(items []branch.Item, dryRun bool) (_ branch.Merged, replayed bool, _ error) {
+	call, err := r.callFor(items, dryRun)
+	if err != nil {
+		return branch.Merged{}, false, err
+	}
+
+	return r.send(call)
+}
+
+func (r *run) callFor(items []branch.Item, dryRun bool) (_ op.Call, err error) {
 	call, input := *r.call, r.input
 	input.Items, input.DryRun = items, dryRun
-	input.ReferrerIDs = cmp.Or(input.ReferrerIDs, r.referrersOf(items))
 	if call.Input, err = op.Marshal(input); err != nil {
-		return branch.Merged{}, false, err
+		return call, err
 	}
 
 	call.Input = withNewFields(call.Input, r.call.Input)
 	call.IdempotencyKey = fmt.Sprintf("%x", sha256.Sum256(append([]byte(call.IdempotencyKey), call.Input...)))
-	return r.send(call)
+
+	return call, nil
+}
+
+// splitsByField returns the findings for commands of which only some fields lose a conflict. The diff does not show the
+// fields of each command, so it makes a dry run of each step that has such a conflict.
+func (r *run) splitsByField(steps [][]branch.Item) (found []op.GuardFinding) {
+	loses := func(item branch.Item) bool { return item.Resolve == branch.ResolveOriginal && !r.merged[item.ID] }
+	for _, step := range steps {
+		if !slices.ContainsFunc(step, loses) {
+			continue
+		}
+
+		for _, f := range r.findingsOf(step) {
+			isLosing := func(item branch.Item) bool { return item.ID == f.ObjectID && loses(item) }
+			if f.Code == branch.CodeSplit && slices.ContainsFunc(step, isLosing) {
+				found = append(found, f)
+			}
+		}
+	}
+
+	return found
+}
+
+// findingsOf returns the findings of a dry run of a step; none after an error, which the merge itself reports.
+func (r *run) findingsOf(step []branch.Item) []op.GuardFinding {
+	call, err := r.callFor(step, true)
+	if err != nil {
+		return nil
+	}
+
+	call.IdempotencyKey = verbs.Random()
+	call.RequestID = verbs.Random()
+
+	var merged branch.Merged
+	if reply, err := r.runner.Run(r.command.Context(), &call); err != nil || op.Unmarshal(reply.Output, &merged) != nil {
+		return nil
+	}
+
+	return optional.Or(merged.Findings, nil)
 }
 
 // withNewFields adds those fields of the user's input to a step that only a newer node has.

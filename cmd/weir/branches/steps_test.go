@@ -82,7 +82,8 @@ func TestUndoOfAnAgentNamesMerges(t *testing.T) {
 	r.store.Call(r.store.As(made["token"].(string)), "object.patch", `{"id":%q,"patch":{"n":2}}`, r.create("", `{"n":1}`))
 	request := r.expect(0, "environment merge cleanup --yes -o jsonpath=.request_id")
 	for _, name := range []string{"tidy", made["id"].(string)} {
-		r.expect(0, "agent undo "+name, "merged changes stay live", "has the request "+request)
+		r.expect(0, "agent undo "+name, "merged changes stay live", "run weir undo with its",
+			"has the request "+request)
 	}
 }
 

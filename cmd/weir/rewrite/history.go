@@ -16,7 +16,6 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/temporal"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -44,7 +43,7 @@ func openHistory(ctx context.Context, runner op.Runner, resume string, branch ur
 	// A wrong ID, or another principal's, has no visible history, so all objects would be changed again.
 	withChecksum := func(random string) string {
 		sum := sha256.Sum256(fmt.Appendf(nil, "%s %s %s", random, me.ID, branch))
-		return temporal.RowsPrefix + random + hex.EncodeToString(sum[:4])
+		return audit.RowsPrefix + random + hex.EncodeToString(sum[:4])
 	}
 
 	if resume == "" {
@@ -53,7 +52,7 @@ func openHistory(ctx context.Context, runner op.Runner, resume string, branch ur
 		return &history{runner: runner, id: withChecksum(hex.EncodeToString(random[:]))}, nil
 	}
 
-	digits := strings.TrimPrefix(resume, temporal.RowsPrefix)
+	digits := strings.TrimPrefix(resume, audit.RowsPrefix)
 	if len(digits) < randomDigits || withChecksum(digits[:randomDigits]) != resume {
 		return nil, &failure.UsageError{
 			Key: "--resume", Problem: "is not the request ID of one of your rewrites",

@@ -315,7 +315,7 @@ func (s *summary) text() string {
 	}
 
 	if !s.DryRun && s.Changed+s.ChangedEarlier > 0 {
-		undo := "to undo the changes: weir undo " + s.RequestID + " --mode fields"
+		undo := "to undo the changes: weir undo " + s.RequestID
 		if s.AllData {
 			undo += " --all-data"
 		}

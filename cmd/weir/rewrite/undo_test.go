@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"github.com/weir-store/weir/cmd/weir/remote"
+	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/temporal"
 )
 
 func TestPrintedCommandRepeatsTheChanges(t *testing.T) {
@@ -43,7 +43,11 @@ func TestUndoNamesTheModeFieldsOnlyIfItHelps(t *testing.T) {
 	ids := w.counters(w.Ann, 2)
 	out, _ := w.weir(w.Ann, 0, "--jq", increment, "-o", "table")
 	_, command, _ := strings.Cut(out, "weir undo ")
-	expectText(t, command, temporal.RowsPrefix, " --mode fields")
+	expectText(t, command, audit.RowsPrefix)
+	if strings.Contains(command, "--mode") {
+		t.Errorf("the rewrite printed weir undo %s, want a command that feature level 12 accepts", command)
+	}
+
 	undo := []string{"undo", "--yes", strings.Fields(command)[0]}
 
 	w.Call(w.Ann, "object.patch", `{"id":%q,"patch":{"n":7}}`, ids[0])
@@ -58,7 +62,7 @@ func TestUndoNamesTheModeFieldsOnlyIfItHelps(t *testing.T) {
 	_, messages = w.execute(t.Context(), w.Ann, 5, append(undo, "--mode", "fields"))
 	expectText(t, messages, string(ids[0]), "changed again later: /data/n", "--partial")
 
-	expectText(t, w.undo(w.Ann, append(strings.Fields(command), "--partial")...), "undone: 1 object", "later: /data/n")
+	expectText(t, w.undo(w.Ann, undo[2], "--mode", "fields", "--partial"), "undone: 1 object", "later: /data/n")
 	w.expect(`{"n":7}`, `{"n":0,"note":"later"}`)
 }
 

@@ -10,6 +10,13 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
+// certainCauses are the conflicts of the mode fields that no earlier step can solve.
+var certainCauses = []string{
+	"command-outside", "field-changed", "field-too-large", "field-too-many-versions", "object-changed-since",
+	"object-moved", "rollback-setting-changed", "rollback-undone-again",
+	"rollback-publishes-data", "rollback-publishes-hidden", "rollback-publishes-share", "rollback-publishes-type",
+}
+
 // checkSteps returns an error if a rollback in several steps would stop at a later change of an entity. The dry run of a step lacks
 // the effects of the earlier ones, so other refusals are not certain, and neither are the ones for entities that another step restores.
 // In the mode fields, the dry run does not check the changes that depend on another step.
@@ -19,11 +26,11 @@ func (r *request) checkSteps(byField bool) error {
 		restored[undone.TargetID] = true
 	}
 	certain := slices.DeleteFunc(r.conflicts(), func(why temporal.Reason) bool {
+		isLater := strings.Contains(why.Detail, "was changed later") || verbs.IsLaterDeletion(why.Detail)
 		if byField {
-			return !strings.Contains(why.Detail, " later") && !strings.Contains(why.Detail, "outside of the scope")
+			return !isLater && !slices.Contains(certainCauses, why.Cause)
 		}
 
-		isLater := strings.Contains(why.Detail, "was changed later") || verbs.IsLaterDeletion(why.Detail)
 		return restored[why.TargetID] || !isLater
 	})
 	if r.oneStep || len(certain) == 0 {
@@ -46,17 +53,20 @@ func (r *request) conflicts() (reasons []temporal.Reason) {
 // explain returns the error of the rollback. A conflict names its entities, and no option that weir undo lacks.
 func (r *request) explain(err error) error {
 	f, ok := fault.Of(err)
-	if ok && f.Code == fault.RollbackDenied {
-		verbs.SuggestFields(f, r.fieldsHelp)
-	}
-	if !ok || f.Code != fault.RollbackConflict {
+	if !ok || !verbs.MayYieldToFields(f) {
 		return err
 	}
+
+	verbs.SuggestFields(f, r.fieldsHelp)
+	if f.Code != fault.RollbackConflict {
+		return err
+	}
+
 	if reasons := r.conflicts(); len(reasons) > 0 {
 		return r.conflict("the request cannot be undone as a whole", reasons)
 	}
+
 	f.Detail = withoutAdvice(f.Detail)
-	verbs.SuggestFields(f, r.fieldsHelp)
 
 	return err
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/weir-store/weir/cmd/weir/terminal"
 	"github.com/weir-store/weir/cmd/weir/verbs"
+	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/temporal"
@@ -34,7 +35,7 @@ func (u *undo) needsWholePreview(requestID string) bool {
 		return true
 	}
 
-	return u.input["partial"] != true && !strings.HasPrefix(requestID, temporal.RowsPrefix)
+	return u.input["partial"] != true && !strings.HasPrefix(requestID, audit.RowsPrefix)
 }
 
 // advise finds out whether the mode fields undoes objects that the preview keeps. If so, it offers the mode to a user.
@@ -70,9 +71,8 @@ func conflictingPaths(o *temporal.Outcome) (paths map[urn.ID]string, warnings []
 	paths = map[urn.ID]string{}
 	warnings = slices.Clone(o.Warnings)
 	for _, f := range optional.Or(o.Findings, nil) {
-		id, list, ok := strings.Cut(f.Detail, " has later changes of ")
-		if ok && f.Code == "field-conflict" {
-			paths[urn.ID(id)] = list
+		if f.Code == "field-conflict" && f.Paths != nil {
+			paths[f.ObjectID] = strings.Join(*f.Paths, ", ")
 			warnings = slices.DeleteFunc(warnings, func(text string) bool { return text == f.Warning() })
 		}
 	}
@@ -80,14 +80,17 @@ func conflictingPaths(o *temporal.Outcome) (paths map[urn.ID]string, warnings []
 	return paths, warnings
 }
 
+// solvedBySplit are the causes for which a change stays only because its command is undone whole.
+var solvedBySplit = []string{"command-stays", "command-outside", "command-too-large", "command-overlaps"}
+
 // problemOf returns why a change stays, with the paths of its conflict. Of the advice, it keeps only an option of
 // weir undo.
 func problemOf(why temporal.Reason, paths map[urn.ID]string) string {
 	problem := withoutAdvice(why.Detail)
 	switch {
-	case paths[why.TargetID] != "" && strings.Contains(problem, "changed again later"):
+	case paths[why.TargetID] != "" && why.Cause == "field-changed":
 		return problem + ": " + paths[why.TargetID]
-	case strings.Contains(why.Detail, "use split"):
+	case slices.Contains(solvedBySplit, why.Cause):
 		return problem + " (--split allows parts)"
 	}
 

@@ -75,8 +75,15 @@ func OfferFlags(c *cobra.Command, fields ...string) {
 	}
 }
 
-// maxRanges is the number of ranges that rollback.create accepts. One command can have changed more entities.
-const maxRanges = 500
+// maxRanges returns the number of ranges that rollback.create accepts on each cluster that has the mode. Restored
+// referrers can add more.
+func (u *undo) maxRanges() int {
+	if u.byField() {
+		return 1000
+	}
+
+	return 500
+}
 
 // undo is one run of the command.
 type undo struct {
@@ -135,7 +142,7 @@ func (u *undo) run() error {
 	}
 
 	input := u.inputFor(r.id)
-	if r.oneStep && len(r.preview.Ranges) <= maxRanges { // the call then fails if it differs from the preview
+	if r.oneStep && len(r.preview.Ranges) <= u.maxRanges() { // the call then fails if it differs from the preview
 		input["ranges"] = r.preview.Ranges
 	}
 

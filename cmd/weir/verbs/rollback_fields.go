@@ -71,7 +71,7 @@ func SetFieldsFinding(o *temporal.Outcome, helps bool) {
 // adviseOn is Advise for the error of the call.
 func (a FieldsAdvisor) adviseOn(ctx context.Context, err error) bool {
 	f, ok := fault.Of(err)
-	if !ok || !a.applies() || (f.Code != fault.RollbackConflict && f.Code != fault.RollbackDenied) {
+	if !ok || !a.applies() || !MayYieldToFields(f) {
 		return false
 	}
 
@@ -85,6 +85,12 @@ func (a FieldsAdvisor) adviseOn(ctx context.Context, err error) bool {
 	SuggestFields(f, helps)
 
 	return helps
+}
+
+// MayYieldToFields reports whether the mode fields can avoid the fault of a rollback in another mode. A caller with
+// hidden fields gets permission-denied.
+func MayYieldToFields(f *fault.Fault) bool {
+	return f.Code == fault.RollbackConflict || f.Code == fault.RollbackDenied || f.Code == fault.PermissionDenied
 }
 
 // SuggestFields adds the suggestion of the mode fields to the fault of a rollback in another mode, or removes it.

@@ -76,6 +76,12 @@ var (
 	scopeUnconfirmed = fault.Reason("merge-scope-unconfirmed",
 		"the merge would share the new object into the scope that its author has named; check its scope_id in "+
 			"environment.diff and set proposed_scopes, or merge with a newer command line, which shows the scope")
+	publishesForAuthor = fault.Reason("merge-author-public-scope",
+		"the scope is public, and the author of the object has not named it; choose another scope_id, or merge "+
+			"without keep_authors")
+	grantsForAuthor = fault.Reason("merge-author-level",
+		"the author of the object has not named the scope, so its members can only get the level read; omit level, "+
+			"or merge without keep_authors")
 )
 
 // confirms reports whether the caller knows that an object has named a scope. Clients of earlier releases do not show
@@ -125,7 +131,7 @@ func (m *merger) checkReviewer(steps []*step) (allowed []*step, _ error) {
 	for _, s := range steps {
 		var err error
 		if s.destination.author != "" {
-			err = flow.CheckReviewer(m.tx, s.object.ID, s.destination.scope)
+			err = s.destination.checkForAuthor(m.tx, s.object.ID)
 		}
 
 		if err == nil {
@@ -136,6 +142,25 @@ func (m *merger) checkReviewer(steps []*step) (allowed []*step, _ error) {
 	}
 
 	return allowed, nil
+}
+
+// checkForAuthor returns an error unless the caller may make an object live in the name of its author. A scope that the
+// author has not named must neither publish the object nor let others change it.
+func (d destination) checkForAuthor(tx *op.Tx, id urn.ID) error {
+	if err := flow.CheckReviewer(tx, id, d.scope); err != nil {
+		return err
+	}
+
+	switch {
+	case d.isProposed || d.scope == "":
+		return nil
+	case tenancy.PublicOf(tx, d.scope) != nil:
+		return fault.New(fault.PermissionDenied, "%s", publishesForAuthor)
+	case cmp.Or(d.level, "read") != "read":
+		return fault.New(fault.PermissionDenied, "%s", grantsForAuthor)
+	}
+
+	return nil
 }
 
 // promote makes a new object live, and describes that in its result.

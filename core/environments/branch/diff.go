@@ -126,13 +126,12 @@ type review struct {
 	trail       *trail
 	items       []Change
 	shown, read uint64
-	// examined counts the rows of referrers.
-	examined int
+	referrers   references.Cache
 }
 
 // isFull reports whether the page has reached a limit of its size or its work.
 func (r *review) isFull() bool {
-	return r.shown > pageBytes || r.read > readBytes || r.trail.read > readEntries || r.examined >= references.MaxListed
+	return r.shown > pageBytes || r.read > readBytes || r.trail.read > readEntries
 }
 
 // add adds the item for a proposal, unless it changes nothing.
@@ -149,6 +148,9 @@ func (r *review) add(id urn.ID, p proposal) (err error) {
 		item.Comparison, err = h.CompareNew(v)
 		item.Files, item.MoreFiles = filesOf(v, h)
 		item.Hidden = item.Hidden || p.hasHiddenFiles(v, op.PageScan)
+		if v.Mask(id) != nil { // the comparison has read the earlier versions too
+			r.read += objects.RoundedSize(h.Bytes)
+		}
 	} else {
 		item.Comparison, proposes, err = h.CompareDraft(v, p.original)
 		item.Draft = &objects.DraftInfo{ID: h.ID, BaseVersion: h.BaseVersion}
@@ -195,8 +197,8 @@ func (p proposal) size(v *op.View) uint64 {
 	if v.Mask(p.object.ID) == nil {
 		return size
 	}
-	const block = 4 << 10
-	return (size/block + 1) * block
+
+	return objects.RoundedSize(size)
 }
 
 // filesOf returns the first active files of an object that the caller reads, and whether there may be more.

@@ -75,3 +75,17 @@ func TestAMergeHasTwoMiB(t *testing.T) {
 		s.Play(mergeOf(items[:8]))
 	})
 }
+
+func TestTheNotesOfADraftCountAsStoredBytes(t *testing.T) {
+	inBothStores(t, func(t *testing.T, s *story.Store) {
+		s.Play(`una@org object.create {"type":"note","data":{"n":1}} note=id
+			una@org environment.create {"name":"c","branch":true} c=id
+			root quota.set {"id":"$org","stored_bytes":2500}`)
+
+		write := `una+c object.modify {"id":"$note","add":{"data.n":1}}`
+		s.Play(`una+c object.modify {"id":"$note","if":"data.s != '` + strings.Repeat("x", 900) + `' OR data.n = 1",` +
+			`"add":{"data.n":1}}`)
+		s.Play(write)
+		s.Play(write + " -> quota-exceeded")
+	})
+}

@@ -10,7 +10,6 @@ import (
 	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
@@ -51,13 +50,10 @@ type MergeInput struct {
 	Level   string `json:"level,omitempty" op:"enum=read|write|admin" doc:"highest level for the members of the scope; read if absent"`
 	DryRun  bool   `json:"dry_run,omitempty" doc:"report the result for each item, without changing anything"`
 
-	KeepAuthors bool      `json:"keep_authors,omitempty" op:"schema=2,since=13" doc:"each new object belongs to its proposed_by in environment.diff, who must be allowed to create and share it too"`
-	ReferrerIDs *[]urn.ID `json:"referrer_ids,omitempty" op:"max=5000,id=obj,schema=2,since=13" doc:"a deletion whose referrers are all in this list merges even if its state does not cover them"`
+	KeepAuthors bool `json:"keep_authors,omitempty" op:"schema=2,since=13" doc:"each new object belongs to its proposed_by in environment.diff, who must be allowed to create and share it too"`
 
 	ProposedScopes bool `json:"proposed_scopes,omitempty" op:"schema=2,since=13" doc:"share each new object into its scope_id in environment.diff; keep_authors implies it, and without either such an object is refused"`
 }
-
-func (in *MergeInput) referrerIDs() []urn.ID { return optional.Or(in.ReferrerIDs, nil) }
 
 // ScopeOf returns the scope into which the merge shares the new object of a result; empty if there is none.
 func (in *MergeInput) ScopeOf(r MergeResult) urn.ID { return cmp.Or(r.ScopeID, in.ScopeID) }

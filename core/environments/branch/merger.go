@@ -29,26 +29,17 @@ type merger struct {
 	results []MergeResult
 	// written is the size of the changed data.
 	written uint64
-	// indexes has the position of each item, and accepted the referrers of the input. digest caches digestOfInput.
-	indexes  map[urn.ID]int
-	accepted map[urn.ID]bool
-	digest   string
+	// indexes has the position of each item. digest caches digestOfInput.
+	indexes map[urn.ID]int
+	digest  string
 	// applied counts the successful steps, and named the referrers in their results.
 	applied, named int
 }
 
 func newMerger(tx *op.Tx, in *MergeInput, branch *environments.Environment) *merger {
-	m := &merger{
-		tx: tx, in: in, branch: branch, results: make([]MergeResult, len(in.Items)),
-		indexes: map[urn.ID]int{}, accepted: map[urn.ID]bool{},
-	}
-
+	m := &merger{tx: tx, in: in, branch: branch, results: make([]MergeResult, len(in.Items)), indexes: map[urn.ID]int{}}
 	for i, item := range in.Items {
 		m.indexes[item.ID] = i
-	}
-
-	for _, id := range in.referrerIDs() {
-		m.accepted[id] = true
 	}
 
 	return m
@@ -144,15 +135,8 @@ func (m *merger) plan(index int) (*step, error) {
 		return nil, fault.New(fault.VersionConflict, "the draft or the object has changed since the review; review it again")
 	case item.Resolve == ResolveReject:
 		return &step{proposal: p, index: index, result: Rejected}, nil
-	case p.hasHiddenFiles(tx.View(), math.MaxInt) || p.original == nil && tx.View().Mask(item.ID) != nil:
-		return nil, objects.HiddenChanges(item.ID)
 	case p.original == nil:
-		s := &step{proposal: p, index: index, result: Created}
-		if err := op.Require(flow.Promote.Operation, tx.View(), flow.PromoteInput{}); err != nil {
-			return nil, err
-		}
-
-		return s, m.planDestination(s)
+		return m.planNew(&step{proposal: p, index: index, result: Created})
 	}
 
 	merge, err := p.object.PlanMerge(tx, p.original, resolutions[item.Resolve])
@@ -168,6 +152,29 @@ func (m *merger) plan(index int) (*step, error) {
 	}
 
 	return s, m.planCascade(s)
+}
+
+// planNew is plan for a new object that is not rejected.
+func (m *merger) planNew(s *step) (*step, error) {
+	v := m.tx.View()
+	if s.hasHiddenFiles(v, math.MaxInt) {
+		return nil, objects.HiddenChanges(s.object.ID)
+	}
+
+	hides, err := s.object.HidesValues(m.tx, v.Mask(s.object.ID))
+	if err != nil {
+		return nil, err
+	}
+
+	if hides {
+		return nil, objects.HiddenChanges(s.object.ID)
+	}
+
+	if err := op.Require(flow.Promote.Operation, v, flow.PromoteInput{}); err != nil {
+		return nil, err
+	}
+
+	return s, m.planDestination(s)
 }
 
 // checkRights returns an error unless the caller could make the changes of the original with its own calls.

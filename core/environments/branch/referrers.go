@@ -26,6 +26,7 @@ type Referrers struct {
 	IDs         []urn.ID `json:"ids" doc:"the first 100 that you can read; the results of one merge name at most 2,000"`
 	Count       uint64   `json:"count" doc:"the number of those that you can read"`
 	MaybeHidden bool     `json:"maybe_hidden" doc:"whether the contracts allow further ones, which you cannot read"`
+	Unchecked   bool     `json:"unchecked,omitempty" doc:"true if the call had no room to count them all, or to compare them with the review"`
 }
 
 func idsOf(headers []*objects.Header) []urn.ID {
@@ -71,7 +72,10 @@ func newReferrers(v state.View, target *objects.Header, named []urn.ID, count in
 		return nil
 	}
 
-	return &Referrers{IDs: append([]urn.ID{}, named...), Count: uint64(count), MaybeHidden: maybeHidden}
+	return &Referrers{
+		IDs: append([]urn.ID{}, named...), Count: uint64(count), MaybeHidden: maybeHidden,
+		Unchecked: count == references.MaxListed,
+	}
 }
 
 // referrerBytes is the size with which a referrer counts towards readBytes.
@@ -84,9 +88,8 @@ func (r *review) addReferrers(item *Change, target *objects.Header) (digest stri
 		return ""
 	}
 
-	found := references.Preview{}.List(r.v, target.ID)
+	found := references.Preview{}.List(r.v, target.ID, &r.referrers)
 	ids := idsOf(found.Referrers)
-	r.examined += found.Examined
 	r.read += uint64(len(ids)) * referrerBytes
 	item.Cascades = new(len(ids) > 0)
 	item.Referrers = newReferrers(r.v.Now, target, ids[:min(len(ids), maxNamed)], len(ids))
@@ -101,6 +104,8 @@ type reviewedCascade struct {
 	Reviewed bool `cbor:"1,keyasint,omitempty"`
 	// Items are the indexes of the items of the merge that are among them.
 	Items []int `cbor:"2,keyasint,omitempty"`
+	// IsCut reports that the search has found only some of them, so the others were not compared.
+	IsCut bool `cbor:"3,keyasint,omitempty"`
 }
 
 // finalCascade has the referrers of a deletion after the earlier steps. It is stored in log entries.
@@ -108,11 +113,14 @@ type finalCascade struct {
 	Unreviewed bool     `cbor:"1,keyasint,omitempty"`
 	Count      int      `cbor:"2,keyasint,omitempty"`
 	IDs        []urn.ID `cbor:"3,keyasint,omitempty"`
+	IsCut      bool     `cbor:"4,keyasint,omitempty"`
 }
 
 // summarize is references.Preview.Summarize for a typed result.
-func summarize[T any](tx *op.Tx, id urn.ID, about []string, fn func(references.Listing) T) (result T, _ error) {
-	answer, err := references.Preview{}.Summarize(tx, id, about, func(l references.Listing) []byte {
+func summarize[T any](
+	tx *op.Tx, id urn.ID, stage string, about []string, fn func(references.Listing) T,
+) (result T, _ error) {
+	answer, err := references.Preview{}.Summarize(tx, id, stage, about, func(l references.Listing) []byte {
 		return state.MustMarshal(fn(l))
 	})
 	if err != nil {
@@ -133,8 +141,10 @@ func (m *merger) planCascade(s *step) (err error) {
 		return nil
 	}
 
-	about := []string{"reviewed", reviewed, m.digestOfInput()}
-	s.cascade, err = summarize(m.tx, s.original.ID, about, func(l references.Listing) (c reviewedCascade) {
+	stage := "reviewed " + m.digestOfInput()
+	about := []string{reviewed}
+	s.cascade, err = summarize(m.tx, s.original.ID, stage, about, func(l references.Listing) (c reviewedCascade) {
+		c.IsCut = l.IsCut
 		c.Reviewed = isWithin(digestOfReferrers(l), reviewed)
 		for _, h := range l.Referrers {
 			if index, isItem := m.indexes[h.ID]; isItem {
@@ -148,10 +158,10 @@ func (m *merger) planCascade(s *step) (err error) {
 	return err
 }
 
-// digestOfInput names the items and the accepted referrers in questions, since a batch can have several merges.
+// digestOfInput names the items in questions, since a batch can have several merges.
 func (m *merger) digestOfInput() string {
 	if m.digest == "" {
-		m.digest = digestOf(m.in.Items, m.in.referrerIDs())
+		m.digest = digestOf(m.in.Items)
 	}
 
 	return m.digest
@@ -165,22 +175,23 @@ var unreviewedReferrers = fault.Reason("merge-referrers-unreviewed", "the deleti
 func (m *merger) checkReferrers(s *step) (*Referrers, error) {
 	isUnreviewed := func(id urn.ID) bool {
 		index, isItem := m.indexes[id]
-		addedByMerge := isItem && !slices.Contains(s.cascade.Items, index)
+		addedByMerge := isItem && !s.cascade.IsCut && !slices.Contains(s.cascade.Items, index)
 
-		return !m.accepted[id] && (!s.cascade.Reviewed || addedByMerge)
+		return !s.cascade.Reviewed || addedByMerge
 	}
 
 	v := m.tx.View()
 	mayName := objects.HasReadScope(v, s.original.ID)
 	room := min(maxNamed, maxNamedInMerge-m.named)
-	about := []string{"final", m.digestOfInput(), strconv.Itoa(room), strconv.Itoa(m.applied)}
-	c, err := summarize(m.tx, s.original.ID, about, func(l references.Listing) finalCascade {
+	stage := "final " + m.digestOfInput() // the deletions are the last steps
+	about := []string{strconv.Itoa(room), strconv.Itoa(m.applied)}
+	c, err := summarize(m.tx, s.original.ID, stage, about, func(l references.Listing) finalCascade {
 		ids := idsOf(l.Referrers)
 		if slices.ContainsFunc(ids, isUnreviewed) {
 			return finalCascade{Unreviewed: true}
 		}
 
-		return finalCascade{Count: len(ids), IDs: ids[:min(len(ids), room)]}
+		return finalCascade{Count: len(ids), IDs: ids[:min(len(ids), room)], IsCut: l.IsCut}
 	})
 	if err != nil {
 		return nil, err
@@ -190,11 +201,20 @@ func (m *merger) checkReferrers(s *step) (*Referrers, error) {
 		return nil, fault.New(fault.VersionConflict, "%s", unreviewedReferrers)
 	}
 
+	isCut := c.IsCut || s.cascade.IsCut || c.Count == references.MaxListed
+	if !mayName && isCut {
+		return &Referrers{IDs: []urn.ID{}, Unchecked: true}, nil
+	}
+
 	if !mayName {
 		return nil, nil
 	}
 
 	m.named += len(c.IDs)
+	referrers := newReferrers(m.tx, s.original, c.IDs, c.Count)
+	if referrers != nil && isCut {
+		referrers.Unchecked = true
+	}
 
-	return newReferrers(m.tx, s.original, c.IDs, c.Count), nil
+	return referrers, nil
 }

@@ -74,7 +74,7 @@ func (t *trail) at(time state.Time) *moment {
 
 		key := version{e.TargetID, string(number)}
 		m.byVersion[key] = cmp.Or(m.byVersion[key], e)
-		if e.Operation != "object.import" && e.Operation != "object.rewrite" {
+		if !audit.IsRow(e) {
 			m.byCommand[e.Revision] = append(m.byCommand[e.Revision], e.TargetID)
 		}
 	}

@@ -44,9 +44,27 @@ zoe environment.merge {"id":"$b","items":[{"id":"$one","state":"$s"}]} -> items.
 		`{"path":"data.on","type":"ticket","on_delete":"cascade"}`, notes))
 }
 
-func TestTheDeletionsOfOneCallShareALimitOfReferrers(t *testing.T) {
-	size.Long(t)
+// Both searches of the rollback pass the order, and the second one reads its referrers from the cache.
+func TestAnUndoFindsAReferrerBehindManyHiddenOnes(t *testing.T) {
 	t.Parallel()
+	s := newWorld(t, testkit.New(t))
+	hidden := strings.Repeat(`,{"type":"line","data":{"on":"$order"}}`, 300)[1:]
+	s.Play(`root contract.set {"type":"order","schema":{},"references":[` +
+		`{"path":"data.a","type":"note","on_delete":"cascade"},{"path":"data.b","type":"note","on_delete":"cascade"}]}
+		root contract.set {"type":"line","schema":{},"references":[` +
+		`{"path":"data.on","type":"order","on_delete":"cascade"}]}
+		zoe%m object.create {"type":"note","data":{}} first=id
+		zoe%m object.create {"type":"note","data":{}} second=id
+		zoe object.create {"type":"order","data":{"a":"$first","b":"$second"},"scope_id":"$team"} order=id
+		pat object.create_many {"items":[` + hidden + `]}
+		zoe object.create {"type":"line","data":{"on":"$order"}} line=id
+		zoe rollback.create {"request_id":"m","mode":"overwrite","dry_run":true} -> cascades.*=$order,$line`)
+}
+
+// proposeChain proposes the deletion of 110 tickets, each of which refers to the one before. The last one has 2,000
+// referrers of a principal.
+func proposeChain(t *testing.T, owner string) *story.Store {
+	t.Helper()
 	s := newWorld(t, testkit.New(t))
 	s.Play(`root contract.set {"type":"ticket","schema":{},"references":[` +
 		`{"path":"data.on","type":"ticket","on_delete":"cascade"}]}
@@ -57,13 +75,28 @@ func TestTheDeletionsOfOneCallShareALimitOfReferrers(t *testing.T) {
 			zoe object.create {"type":"ticket","data":{"on":"$last"},"scope_id":"$team"} last=id`)
 	}
 
-	hidden := strings.Repeat(`,{"type":"ticket","data":{"on":"$last"}}`, 200)[1:]
+	referrers := strings.Repeat(`,{"type":"ticket","data":{"on":"$last"}}`, 200)[1:]
 	for range 10 {
-		s.Play(`pat object.create_many {"items":[` + hidden + `]}`)
+		s.Play(owner + ` object.create_many {"items":[` + referrers + `]}`)
 	}
+
+	return s
+}
+
+func TestTheDeletionsOfOneCallShareALimitOfReferrers(t *testing.T) {
+	size.Long(t)
+	t.Parallel()
+	s := proposeChain(t, "zoe")
 
 	s.Play(`zoe environment.diff {"id":"$b","limit":200} -> has_more=true`)
 	items := reviewAll(t, s)
-	s.Play(mergeOf(items) + " -> payload-too-large ~fewer")
-	s.Play(mergeOf(items[109:]))
+	s.Play(mergeOf(items) + " -> ~referrers-unchecked")
+}
+
+func TestHiddenReferrersCountTowardsNoLimit(t *testing.T) {
+	t.Parallel()
+	s := proposeChain(t, "pat")
+
+	s.Play(`zoe environment.diff {"id":"$b","limit":200} -> has_more=false items.#=110`)
+	s.Play(mergeOf(reviewAll(t, s)) + " -> items.0.referrers.count=110 !~unchecked")
 }

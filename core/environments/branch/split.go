@@ -1,6 +1,9 @@
 package branch
 
 import (
+	"fmt"
+	"slices"
+
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
@@ -12,9 +15,28 @@ const CodeSplit = "command-split"
 // Split is a command of which a merge takes one change, and leaves out another.
 type Split struct {
 	// Index is the item that is merged, and LeftOut the object whose change is not. They are the same object if some
-	// of its fields lose a conflict.
+	// of its fields lose a conflict. LeftOut is empty if the item has older commands that were not examined.
 	Index   int
 	LeftOut urn.ID
+}
+
+// Finding describes the split for a merge in which its item has an ID.
+func (s Split) Finding(id urn.ID) op.GuardFinding {
+	format := "one command has changed %s together with " + string(s.LeftOut) + ", whose change the merge leaves out"
+	switch s.LeftOut {
+	case id:
+		format = "one command has changed several fields of %s, and the merge leaves out some"
+	case "":
+		format = "the older commands that have changed %s were not examined, and the merge may leave out a part of one"
+	}
+
+	return op.GuardFinding{
+		Code:     CodeSplit,
+		Pointer:  fmt.Sprintf("/items/%d", s.Index),
+		Detail:   fmt.Sprintf(format, id),
+		Fix:      "if they belong together, merge both changes or neither",
+		ObjectID: s.LeftOut,
+	}
 }
 
 // maxSplits is the number of commands that Splits reports.
@@ -24,7 +46,7 @@ const maxSplits = 20
 func Splits(v *op.View, in MergeInput, out Merged) (splits []Split) {
 	s := &splitter{
 		trail: newTrail(v, objects.HomeOf(in.ID)),
-		taken: map[urn.ID]bool{}, seen: map[uint64]bool{}, overruled: map[uint64]urn.ID{},
+		taken: map[urn.ID]bool{}, seen: map[uint64]bool{}, overruled: map[uint64]urn.ID{}, hasMore: map[urn.ID]bool{},
 	}
 
 	kept := make([][]keptWrite, len(out.Items))
@@ -42,7 +64,29 @@ func Splits(v *op.View, in MergeInput, out Merged) (splits []Split) {
 		}
 	}
 
+	if i := slices.IndexFunc(out.Items, s.isUnexamined); i >= 0 && s.leavesOutAny(in) {
+		splits = append(splits, Split{Index: i})
+	}
+
 	return splits
+}
+
+func (s *splitter) isUnexamined(r MergeResult) bool { return s.hasMore[r.ID] && s.taken[r.ID] }
+
+// leavesOutAny reports whether the merge leaves out a change that the caller sees, or may overrule one.
+func (s *splitter) leavesOutAny(in MergeInput) bool {
+	if slices.ContainsFunc(in.Items, func(i Item) bool { return !s.taken[i.ID] || i.Resolve == ResolveOriginal }) {
+		return true
+	}
+
+	ids, more := candidates(s.v, s.home, "")
+
+	return more || slices.ContainsFunc(ids, func(id urn.ID) bool {
+		op.TurnOf(s.v).Yield()
+		p, ok := findProposal(s.v, s.home, id)
+
+		return ok && !s.taken[id] && s.proposes(id, p.object)
+	})
 }
 
 // splitter is one call of Splits.
@@ -53,6 +97,8 @@ type splitter struct {
 	seen  map[uint64]bool
 	// overruled has the commands with a change that loses a conflict, and the object of that change.
 	overruled map[uint64]urn.ID
+	// hasMore has the items with writes before the examined ones.
+	hasMore map[urn.ID]bool
 }
 
 // keptWrite is a version of which the merge takes some changes.
@@ -80,7 +126,9 @@ func (s *splitter) keptWrites(r MergeResult, resolve string) (kept []keptWrite, 
 		return nil, true
 	}
 
-	writes, _ := h.Writes(s.v)
+	writes, more := h.Writes(s.v)
+	s.hasMore[r.ID] = more
+
 	var outcomes map[uint64]objects.Outcome
 	if resolve == ResolveOriginal && r.Result != Created && r.Result != Deleted {
 		if outcomes, ok = s.outcomesOf(h, r, writes); !ok {

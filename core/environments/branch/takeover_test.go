@@ -168,3 +168,19 @@ func TestTheNotesOfADraftAreSealed(t *testing.T) {
 		}
 	})
 }
+
+func TestAMergeReportsTheCommandsThatItHasNotExamined(t *testing.T) {
+	inBothStores(t, func(t *testing.T, s *story.Store) {
+		const bothWrite = `zoe object.modify {"id":"$one","add":{"data.live":1}}
+			pat+b object.modify {"id":"$one","add":{"data.n":1}}
+			`
+		const diff = `zoe environment.diff {"id":"$b"} s1=items.0.state s2=items.1.state
+			zoe environment.merge {"id":"$b","dry_run":true,"items":[{"id":"$one","state":"$s1"}`
+
+		s.Play(`pat+b batch {"items":[{"op":"object.patch","input":{"id":"$one","patch":{"n":0}}},` +
+			`{"op":"object.patch","input":{"id":"$two","patch":{"n":1}}}]}`)
+		s.Play(strings.Repeat(bothWrite, 19) + diff + `]} -> findings.*.object_id=$two`)
+		s.Play(bothWrite + diff + `]} -> findings.*.code=command-split findings.0.detail~examined`)
+		s.Play(diff + `,{"id":"$two","state":"$s2"}]} -> findings=`)
+	})
+}

@@ -128,3 +128,24 @@ func IsCascaded(e *chain.Entry) bool {
 func HasCascade(v state.View, e *chain.Entry) bool {
 	return e.Entity == op.EntityObject && inUse(v) && urn.IsValid(e.TargetID, urn.PrefixObject) && cascades.Has(v, cascades.Key(e.TargetID, e.Revision))
 }
+
+// LaterRoots returns the newest deletions of an entry's object that have started a cascade after it and before a
+// revision, up to a limit. The caller may not learn whether there are any, so the work is exempt from its budget.
+func LaterRoots(v state.View, e *chain.Entry, before uint64, limit int) (roots []*chain.Entry) {
+	if e.Entity != op.EntityObject || !inUse(v) || !urn.IsValid(e.TargetID, urn.PrefixObject) {
+		return nil
+	}
+
+	earlier := state.Range{Prefix: cascades.Key(e.TargetID), After: cascades.Key(e.TargetID, before), Reverse: true}
+	state.AsExempt(v, func() {
+		for c := range cascades.Scan(v, earlier) {
+			if c.Revision <= e.Revision || len(roots) == limit {
+				return
+			}
+
+			roots = append(roots, new(*c).rootEntry(v)) // which changes its receiver
+		}
+	})
+
+	return roots
+}

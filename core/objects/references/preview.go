@@ -63,38 +63,35 @@ const (
 	examinedContracts = 256
 )
 
-// Listing is the result of a search for referrers.
-type Listing struct {
-	Referrers []*objects.Header
-	// Arrived is the last revision at which one of them joined a cascade. Later referrers have a higher one.
-	Arrived uint64
-	// Examined is the number of rows that the search has read, including hidden ones.
-	Examined int
-	// incomplete reports that the search has reached its limit of examined rows.
-	incomplete bool
-}
+// MaxListed is the number of referrers at which a Listing ends, although there may be more.
+const MaxListed = rehearsedSearch
 
 // List returns the selected active objects that the deletion of an object deletes by cascade, the nearest first. The
 // object can be deleted already.
 //
 // It follows the referrers that Counts leaves out, but not hidden or offered ones, since their own referrers would
-// reveal them. The search ends after 100,000 referrers, and is exempt from the budget; a command should prefer Ask.
-func (p Preview) List(v *op.View, id urn.ID) Listing {
-	return p.search(v, id, MaxListed, rehearsedSearch)
+// reveal them. It is for queries, and ends after 100,000 visible or 100,000 hidden referrers.
+func (p Preview) List(v *op.View, id urn.ID, cache *Cache) Listing {
+	return p.search(v, id, rehearsedSearch, cache)
 }
 
 // Ask returns the first referrers of List to a command, and whether there are more than limit. It leaves a long search
 // to the rehearsal, so that it does not slow the log, and then misses a referrer that is set after the rehearsal.
 // Within a command, each object must have the same Preview.
 func (p Preview) Ask(tx *op.Tx, id urn.ID, limit int) (referrers []*objects.Header, more bool, _ error) {
-	if l := p.search(tx.View(), id, limit+1, appliedListing); !l.incomplete {
-		return l.Referrers[:min(limit, len(l.Referrers))], len(l.Referrers) > limit, nil
+	if l := p.searchInLog(tx, id, limit+1, appliedListing); !l.incomplete {
+		referrers = l.Referrers[:min(limit, len(l.Referrers))]
+		state.Charge(tx, len(referrers)*state.RecordWork) // as below, since hidden referrers decide which case applies
+
+		return referrers, len(l.Referrers) > limit, nil
 	}
 
 	question := op.Subject{}.Question("cascade", string(id), strconv.Itoa(limit))
-	answer, err := tx.Ask(question, func(*op.Rehearsal) ([]byte, error) {
+	answer, err := tx.Ask(question, func(r *op.Rehearsal) ([]byte, error) {
+		cache := op.Local[longSearches](r).cacheFor(strconv.Itoa(tx.KeysWritten()))
+
 		var ids []urn.ID
-		for _, h := range p.search(tx.View(), id, limit+1, rehearsedSearch).Referrers {
+		for _, h := range p.search(tx.View(), id, limit+1, cache).Referrers {
 			ids = append(ids, h.ID)
 		}
 
@@ -119,55 +116,6 @@ func (p Preview) Ask(tx *op.Tx, id urn.ID, limit int) (referrers []*objects.Head
 	return referrers, len(ids) > limit, nil
 }
 
-// search returns up to wanted referrers for List. It is incomplete if it would have to examine more than limit rows.
-func (p Preview) search(v *op.View, id urn.ID, wanted, limit int) (l Listing) {
-	if !inUse(v.Now) {
-		return l
-	}
-
-	root, ok := objects.Find(v.Now, id)
-	if !ok || !takesPart(root) {
-		return l
-	}
-
-	reader := v.WithPublicIn(op.AnyScope).WithoutOffers()
-	reached := map[urn.ID]bool{id: true}
-	state.AsExempt(v.Now, func() {
-		for targets := []*objects.Header{root}; len(targets) > 0; targets = targets[1:] {
-			state.Charge(v.Now, state.RecordWork)
-			for r := range byTarget.Under(v.Now, targets[0].ID, contract.Cascade) {
-				if l.Examined == limit {
-					l.incomplete = true
-					return
-				}
-
-				l.Examined++
-				h, declared := r.binding(v.Now, targets[0], contract.Cascade)
-				if len(declared) == 0 || reached[h.ID] {
-					continue
-				}
-
-				if !p.Hidden && (!h.Accepted(v.Now, v.Time) || !isVisible(reader, h, declared)) {
-					continue
-				}
-
-				reached[h.ID] = true
-				targets = append(targets, h)
-				if p.Counts == nil || p.Counts(h) {
-					l.Referrers = append(l.Referrers, h)
-					l.Arrived = max(l.Arrived, r.Arrived)
-				}
-
-				if len(l.Referrers) == wanted {
-					return
-				}
-			}
-		}
-	})
-
-	return l
-}
-
 // MayCascade reports whether a contract of the cluster or of an organization, which may be empty, has a reference to a
 // type with on_delete cascade. It reads no object, so a warning of hidden referrers can depend on it.
 func MayCascade(v state.View, typ string, org urn.ID) (may bool) {
@@ -188,35 +136,60 @@ func MayCascade(v state.View, typ string, org urn.ID) (may bool) {
 }
 
 // Summarize returns the result of fn for all referrers that List would find. Like Ask, it leaves a long search to the
-// rehearsal, and the result then enters the log. about must name all else that fn depends on. The long searches
-// of one call share a limit.
-func (p Preview) Summarize(tx *op.Tx, id urn.ID, about []string, fn func(Listing) []byte) ([]byte, error) {
-	if l := p.search(tx.View(), id, MaxListed, appliedSearch); !l.incomplete {
+// rehearsal, and the result then enters the log. Between calls with the same stage, the command may only delete
+// objects. about must name all else that fn depends on.
+//
+// The calls of one command share a limit, towards which only visible referrers count.
+func (p Preview) Summarize(
+	tx *op.Tx, id urn.ID, stage string, about []string, fn func(Listing) []byte,
+) ([]byte, error) {
+	if l := p.searchInLog(tx, id, rehearsedSearch, appliedSearch); !l.incomplete {
 		return fn(l), nil
 	}
 
-	question := op.Subject{}.Question(append([]string{"referrers", string(id)}, about...)...)
+	question := op.Subject{}.Question(append([]string{"referrers", string(id), stage}, about...)...)
 
 	return tx.Ask(question, func(r *op.Rehearsal) ([]byte, error) {
-		used := op.Local[summarized](r)
-		if used.rows >= maxSummarized {
-			return nil, op.Refusal{Fault: fault.New(fault.PayloadTooLarge,
-				"the deletions of this call have too many referrers to examine; send fewer of them at once")}
+		all := op.Local[longSearches](r)
+		isFull := all.found >= maxSummarized
+		wanted := rehearsedSearch
+		cache := all.cacheFor(stage)
+		if isFull {
+			wanted = appliedSearch + 1
+			cache.shortenScans()
 		}
 
-		l := p.List(tx.View(), id)
-		used.rows += l.Examined
+		// Without hidden referrers, the log would have made a search with so few results, which has no limit.
+		l := p.search(tx.View(), id, wanted, cache)
+		if len(l.Referrers) <= appliedSearch {
+			return fn(l), nil
+		}
+
+		l.IsCut = isFull
+		all.found += len(l.Referrers)
 
 		return fn(l), nil
 	})
 }
 
-// summarized counts the rows that Summarize has examined in one rehearsal.
-type summarized struct{ rows int }
-
-// maxSummarized is the number of rows after which Summarize starts no further search. It suffices for one deletion,
-// whose referrers a merge searches twice, so smaller calls always succeed.
+// maxSummarized is the number of visible referrers after which Summarize cuts each long search. It suffices for one
+// deletion, whose referrers a merge searches twice.
 const maxSummarized = 2 * rehearsedSearch
 
-// MaxListed is the number of referrers that a search can find.
-const MaxListed = rehearsedSearch
+// longSearches is the state that the searches of one rehearsal share.
+type longSearches struct {
+	// found counts towards maxSummarized.
+	found int
+	stage string
+	cache Cache
+}
+
+// cacheFor returns the cache, which is empty at the start of each stage.
+func (s *longSearches) cacheFor(stage string) *Cache {
+	if s.stage != stage {
+		s.stage = stage
+		s.cache = Cache{}
+	}
+
+	return &s.cache
+}

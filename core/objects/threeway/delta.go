@@ -23,7 +23,7 @@ func (d Delta) add(from, to canon.Value) Delta {
 		was := member(from, name)
 		is := member(to, name)
 		switch {
-		case equal(was, is):
+		case Equal(was, is):
 		case isMap(was) && isMap(is):
 			at := len(d)
 			d = append(d, DeltaMember{Name: name}).add(*was, *is)

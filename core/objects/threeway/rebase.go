@@ -53,7 +53,7 @@ func rebaseMaps(base, draft, original canon.Value) (nextBase, nextDraft canon.Va
 }
 
 func rebaseValues(base, draft, original *canon.Value) (nextBase, nextDraft *canon.Value) {
-	if equal(draft, base) {
+	if Equal(draft, base) {
 		return original, original
 	}
 
@@ -78,7 +78,7 @@ func Amend(target, before, after canon.Value, value func(path []string, has *can
 			was := member(before, name)
 			is := member(after, name)
 			switch {
-			case equal(was, is):
+			case Equal(was, is):
 			case isMap(has) && isMap(is):
 				has = new(amend(append(slices.Clip(path), name), *has, orNull(was), *is))
 			default:
@@ -111,9 +111,6 @@ func Pick(v canon.Value, paths [][]string) canon.Value {
 
 	return picked
 }
-
-// Equal reports whether two members are both absent, or have the same value.
-func Equal(a, b *canon.Value) bool { return equal(a, b) }
 
 // allNames returns the names of the members of some maps, each once, in canonical order.
 func allNames(maps ...canon.Value) []string {

@@ -147,7 +147,7 @@ func (all versions) keepsValues(before versions, renamed rename.Fields, f rename
 // settle gives all versions the winner's value at a path at which the sides differ, and returns that conflict.
 func (all *versions) settle(path rename.Path, winner Side) []Conflict {
 	c := Conflict{path, at(all.base, path), at(all.draft, path), at(all.original, path)}
-	if equal(c.Draft, c.Original) {
+	if Equal(c.Draft, c.Original) {
 		return nil
 	}
 
@@ -183,7 +183,7 @@ func move(v canon.Value, f, target rename.Field) canon.Value {
 }
 
 func differAt(paths rename.Field, a, b canon.Value) bool {
-	return slices.ContainsFunc(paths, func(path rename.Path) bool { return !equal(at(a, path), at(b, path)) })
+	return slices.ContainsFunc(paths, func(path rename.Path) bool { return !Equal(at(a, path), at(b, path)) })
 }
 
 // at returns the value at a path through maps; nil if there is none.

@@ -25,6 +25,8 @@ type Reverter struct {
 	Masks []*redaction.Mask
 	// OnlyStepped reports whether nothing but steps has led from the value after the change to the live one.
 	OnlyStepped func(path []string, after, live *canon.Value) bool
+	// Settled has Reverted.Settled of the newer changes. A change of such a path conflicts, whatever its value.
+	Settled []ChangedPath
 }
 
 // Reverted is the result of a revert. It has no data if it has conflicts, or if it is hidden.
@@ -32,6 +34,8 @@ type Reverted struct {
 	Data []byte
 	// Steps are the inverses that were applied.
 	Steps []edit.Step
+	// Settled are the paths to which another change has given their earlier value.
+	Settled [][]string
 	// Conflicts are the paths that have changed since.
 	Conflicts [][]string
 	// Hidden reports that a path can be reverted only together with hidden values, such as a list.
@@ -40,17 +44,11 @@ type Reverted struct {
 
 // Revert returns the live data without a change.
 func (u *Reverter) Revert(c Change, live []byte) Reverted {
-	var out Reverted
-	if len(u.Masks) == 0 && bytes.Equal(live, c.After) {
-		for _, s := range c.Steps {
-			out.Steps = append(out.Steps, s.Inverse())
-		}
-
-		out.Data = c.Before
-
-		return out
+	if len(u.Masks)+len(u.Settled)+len(c.Steps) == 0 && bytes.Equal(live, c.After) {
+		return Reverted{Data: c.Before}
 	}
 
+	var out Reverted
 	seen := u.parse(u.Visible(live))
 	all := versions{base: u.parse(u.Visible(c.After)), draft: u.parse(u.Visible(c.Before)), original: seen}
 	for _, s := range c.Steps {
@@ -61,6 +59,7 @@ func (u *Reverter) Revert(c Change, live []byte) Reverted {
 
 	var added [][]string
 	all.draft = withAddedMaps(nil, all, &added)
+	u.findSettled(c, all, &out)
 	merged, conflicts := MergeRenamed(u.Renamed, all.base, all.draft, all.original, Original)
 	for _, conflict := range conflicts {
 		out.Conflicts = append(out.Conflicts, conflict.Path)
@@ -118,25 +117,36 @@ func (u *Reverter) parse(data []byte) canon.Value {
 // invert makes the merge apply the inverse of a step to the live value. A value that has not changed since returns as
 // it was, so a list keeps its order. If the inverse does not apply, the path conflicts.
 func (u *Reverter) invert(s edit.Step, all *versions, out *Reverted) {
+	before := at(all.draft, s.Path)
 	after := at(all.base, s.Path)
 	live := at(all.original, s.Path)
-	if equal(after, live) {
+
+	var own edit.Sum // an undo can have both set and stepped a path
+	own.Add(s)
+	isStep := own.Explains(s.Path, before, after)
+
+	// An equal value does not suffice for a step: a counter that was reset can have reached it again.
+	isUnchanged := Equal(after, live) && (!isStep || u.OnlyStepped(s.Path, after, live))
+	if isUnchanged || Equal(before, after) {
 		out.Steps = append(out.Steps, s.Inverse())
 		return
 	}
 
-	var own edit.Sum // an undo can have both set and stepped a path
-	own.Add(s)
 	result, applies := s.Inverse().Apply(live)
-	if !applies || !own.Explains(s.Path, at(all.draft, s.Path), after) || !u.OnlyStepped(s.Path, after, live) {
+	if !applies || !isStep || !u.OnlyStepped(s.Path, after, live) {
 		out.Conflicts = append(out.Conflicts, s.Path)
 		all.draft = with(all.draft, s.Path, after)
 
 		return
 	}
 
-	if applied, changes := edit.StepBetween(s.Path, live, result); changes {
+	applied, changes := edit.StepBetween(s.Path, live, result)
+	if changes {
 		out.Steps = append(out.Steps, applied)
+	}
+
+	if len(valuesOf(applied)) < len(valuesOf(s)) { // another change has inserted or removed some of them
+		out.Settled = append(out.Settled, s.Path)
 	}
 
 	all.base = with(all.base, s.Path, live)
@@ -175,7 +185,7 @@ func (u *Reverter) keepHidden(path []string, whole, seen, result canon.Value) (c
 		was := member(seen, name)
 		is := member(result, name)
 		switch {
-		case equal(was, is):
+		case Equal(was, is):
 		case isMap(value) && (is == nil || isMap(is)) && u.hides(inner):
 			members, ok := u.keepHidden(inner, *value, orNull(was), orNull(is))
 			if !ok {

@@ -49,13 +49,13 @@ func (m *merger) maps(path []string, base, draft, original canon.Value) canon.Va
 // values merges one member.
 func (m *merger) values(path []string, base, draft, original *canon.Value) *canon.Value {
 	switch {
-	case equal(draft, base):
+	case Equal(draft, base):
 		return original
-	case equal(original, base):
+	case Equal(original, base):
 		return draft
 	case isMap(draft) && isMap(original):
 		return new(m.maps(path, orNull(base), *draft, *original))
-	case equal(draft, original) && draft.Kind != canon.Number: // both sides may have counted
+	case Equal(draft, original) && draft.Kind != canon.Number: // both sides may have counted
 		return original
 	}
 	m.conflicts = append(m.conflicts, Conflict{path, base, draft, original})
@@ -72,7 +72,7 @@ func appendChanges(changes [][]string, path []string, base, draft canon.Value) [
 	for _, name := range names(base, draft) {
 		was, is, at := member(base, name), member(draft, name), append(slices.Clip(path), name)
 		switch {
-		case equal(was, is):
+		case Equal(was, is):
 		case isMap(is) && (isMap(was) || was == nil && len(is.Members) > 0):
 			changes = appendChanges(changes, at, orNull(was), *is)
 		default:
@@ -103,7 +103,8 @@ func member(v canon.Value, name string) *canon.Value {
 	return nil
 }
 
-func equal(a, b *canon.Value) bool {
+// Equal reports whether two members are both absent, or have the same value.
+func Equal(a, b *canon.Value) bool {
 	if a == nil || b == nil {
 		return a == b
 	}

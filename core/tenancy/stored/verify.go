@@ -61,7 +61,13 @@ func (c *Comparison) Subtract(v state.View, h *objects.Header) {
 	if h.IsFile() { // only its header has the size of the uploads
 		a.Bytes = size(h)
 	} else {
-		for n := range h.Version {
+		versions := h.Version
+		if h.IsDraft() { // only its header has the size that its notes had before they were sealed
+			versions = h.Unsummed()
+			a.Bytes = int64(h.Bytes)
+		}
+
+		for n := range versions {
 			if x, ok := objects.FindVersion(v, h.ID, n+1); ok {
 				a.Bytes += int64(x.Size)
 			}

@@ -241,7 +241,7 @@ func (s *Store) until(line string) []byte {
 
 var (
 	variable = regexp.MustCompile(`\$\w+`)
-	form     = regexp.MustCompile(`^(\w+)(?:@(\w+))?(?:\+(\w+))?(?:%(\w+))?(?:#(\w+))? (\S+) (\{.*\})(.*)$`)
+	form     = regexp.MustCompile(`^(\w+)(?:@(\w+))?(?:\+(\w+))?(?:%([\w-]+))?(?:#(\w+))? (\S+) (\{.*\})(.*)$`)
 )
 
 // try makes the call of a line, and returns its output and the first expectation that it does not meet.
