@@ -151,6 +151,7 @@ const locate = `{
 	for (const e of document.querySelectorAll($1)) {
 		if (!e.checkVisibility() || ($2 && !($2.endsWith("*") ? name(e).startsWith($2.slice(0, -1)) : name(e) === $2))) continue;
 		if (e.closest("[role=listbox][aria-busy]")) continue; // its options are about to be replaced
+		if (e.closest("dialog")?.querySelector(".region[aria-busy]")) continue; // the new content will move it
 		for (const block of ["nearest", "center"]) {
 			e.scrollIntoView({ block, behavior: "instant" });
 			const { x, y, width, height } = e.getClientRects()[0] ?? e.getBoundingClientRect();

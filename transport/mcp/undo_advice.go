@@ -26,13 +26,7 @@ func (r *request) checkAdvice(in invocation, out object, err error) {
 	}
 
 	if f, ok := fault.Of(err); ok {
-		isAdvice := func(item fault.Item) bool {
-			return item.Pointer == "/mode" && item.Code == string(fault.RollbackConflict)
-		}
-		if slices.ContainsFunc(f.Items, isAdvice) && !r.fieldsMayUndo(in, func(urn.ID) bool { return true }) {
-			f.Items = slices.DeleteFunc(f.Items, isAdvice)
-		}
-
+		r.adviseOn(in, f)
 		return
 	}
 
@@ -49,6 +43,24 @@ func (r *request) checkAdvice(in invocation, out object, err error) {
 	isAdvice := func(text string) bool { return text == found[at].Warning() }
 	setList(out, "warnings", slices.DeleteFunc(decoded[[]string](out["warnings"]), isAdvice))
 	setList(out, "findings", slices.Delete(found, at, at+1))
+}
+
+// adviseOn is checkAdvice for a fault. It adds the suggestion to a refusal for rights or hidden fields.
+func (r *request) adviseOn(in invocation, f *fault.Fault) {
+	isAdvice := func(item fault.Item) bool {
+		return item.Pointer == "/mode" && item.Code == string(fault.RollbackConflict)
+	}
+	hasAdvice := slices.ContainsFunc(f.Items, isAdvice)
+	if !hasAdvice && f.Code != fault.RollbackDenied && fault.Explain(f.Detail) != fault.Explain(op.HasHiddenPaths) {
+		return
+	}
+
+	if !r.fieldsMayUndo(in, func(urn.ID) bool { return true }) {
+		f.Items = slices.DeleteFunc(f.Items, isAdvice)
+	} else if !hasAdvice {
+		const advice = "use the mode fields to undo only the changed fields, and to keep the others"
+		f.Items = append(f.Items, fault.Item{Pointer: "/mode", Code: string(f.Code), Detail: advice})
+	}
 }
 
 // fieldsMayUndo reports whether the first step of a dry run in the mode fields undoes a kept object, or has a cursor.

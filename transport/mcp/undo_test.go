@@ -33,6 +33,31 @@ func TestUndoByField(t *testing.T) {
 	testkit.EqualText(t, marshal(t, n.call(alice, "get_object", object{"id": id})["data"]), `{"a":0,"b":2}`)
 }
 
+func TestUndoSuggestsTheModeFieldsToAnAgentWithHiddenFields(t *testing.T) {
+	t.Parallel()
+	n := start(t)
+	alice := n.Token("alice")
+	agent := n.agent(alice)
+	bob := n.User("bob")
+	scope := n.Call(bob, "scope.create", `{"name":"Team"}`)["id"]
+	offer := n.Call(bob, "scope.add_member", `{"id":%q,"principal_id":"alice","role":"admin"}`, scope)["id"]
+	n.Call(n.As(alice), "offer.accept", `{"id":%q}`, offer)
+
+	const hide = `{"name":"h","rule_type":"redaction","effect":"deny","scope_id":%q,` +
+		`"conditions":{"redactions":{"who":{"strategy":"omit"}}}}`
+	rule := n.Call(bob, "rule.create", hide, scope)["id"]
+	n.Call(bob, "rule.bind", `{"id":%q,"target_type":"scope","target_id":%q}`, rule, scope)
+
+	for _, level := range []string{"admin", "write"} {
+		const note = `{"type":"note","data":{"n":1,"who":"x"},"scope_id":%q,"level":%q}`
+		id := n.Call(bob, "object.create", note, scope, level)["id"]
+		request := n.call(agent, "update_object", object{"id": id, "patch": object{"n": 2}})["request_id"]
+
+		out, _ := n.try(agent, "undo", object{"request_id": request})
+		testkit.Contains(t, marshal(t, out), "mode fields")
+	}
+}
+
 func TestUndoByScopeKeepsChangesOfOthers(t *testing.T) {
 	t.Parallel()
 	n := start(t)

@@ -5,14 +5,18 @@ import { call, Problem, randomID } from "./api.js";
 /** @typedef {NonNullable<Outcome["reasons"]>[number]} Refusal */
 /** @typedef {(done: number) => void} Progress gets the number of changes so far */
 
-/** The number of ranges that rollback.create accepts. One command can have changed more records. */
-const maxRanges = 500;
+/**
+ * Returns the number of ranges that rollback.create accepts on each cluster that has the mode.
+ * @param {Input} input
+ */
+const maxRanges = ({ mode }) => (mode === "fields" ? 1000 : 500);
 
 /**
  * Returns the ranges with which a call does exactly what its dry run has shown; undefined if they are too many.
+ * @param {Input} input
  * @param {Outcome} dry
  */
-export const rangesOf = ({ ranges }) => (ranges.length <= maxRanges ? ranges : undefined);
+export const rangesOf = (input, { ranges }) => (ranges.length <= maxRanges(input) ? ranges : undefined);
 
 /**
  * Reports whether a cluster has refused the mode fields, as it does below feature level 13.
@@ -25,7 +29,8 @@ export const lacksFields = (error) => error instanceof Problem && error.document
  * Reports whether a change stays only because its command is undone whole.
  * @param {Refusal} reason
  */
-export const needsSplit = ({ detail }) => detail.includes("use split");
+export const needsSplit = ({ cause = "" }) =>
+  ["command-stays", "command-outside", "command-too-large", "command-overlaps"].includes(cause);
 
 /** The sum of the outcomes of some steps. */
 export class Totals {
@@ -52,9 +57,8 @@ export class Totals {
     for (const range of outcome.ranges) this.restored.set(range.target_id, range.entity);
     for (const text of outcome.warnings ?? []) this.warnings.add(text);
     for (const id of outcome.cascades ?? []) this.cascades.add(id);
-    for (const { code, detail, fix } of outcome.findings ?? []) {
-      const [id, paths] = detail.split(" has later changes of ");
-      if (code === "field-conflict" && paths) this.conflicts.set(id, paths);
+    for (const { code, detail, fix, object_id: id, paths } of outcome.findings ?? []) {
+      if (code === "field-conflict" && id && paths) this.conflicts.set(id, paths.join(", "));
       if (code === "field-conflict" || code === "whole-objects") this.warnings.delete(`${detail}; ${fix}`);
     }
     for (const reason of outcome.reasons ?? []) {
@@ -203,7 +207,7 @@ export class Reversal {
     return {
       ...input,
       partial: (kept.size > 0 && !needsSignIn) || undefined,
-      ranges: steps.length === 1 && !steps[0].has_more && !needsSignIn ? rangesOf(steps[0]) : undefined,
+      ranges: steps.length === 1 && !steps[0].has_more && !needsSignIn ? rangesOf(input, steps[0]) : undefined,
       cursor: this.#cursor,
     };
   }

@@ -12,7 +12,7 @@ import { count, number } from "./text.js";
 /** @typedef {(reason: string, refusals: Map<string, string>, ended: Proposal[]) => unknown} Stopped is called if only a part was merged, or none */
 
 /** The limits of one call of environment.merge. */
-const [maxItems, maxBytes, maxReferrers] = [500, 2 << 20, 5000];
+const [maxItems, maxBytes] = [500, 2 << 20];
 
 const kinds = ["created", "changed", "deleted"];
 
@@ -103,11 +103,36 @@ class Merge {
     this.merged = new Set(proposals.filter((p) => p.resolve !== "original").map((p) => p.change.id));
   }
 
-  /** @param {Input} sharing scope_id, level, proposed_scopes and keep_authors */
-  #input(sharing) {
-    const items = this.steps[0].map(({ change: { id, state }, resolve }) => ({ id, state, resolve: this.rejects ? "reject" : resolve || undefined }));
-    const referrers = this.steps[0].flatMap((p) => p.change.referrers?.ids ?? []).slice(0, maxReferrers);
-    return { id: this.branch, items, referrer_ids: referrers.length > 0 ? referrers : undefined, ...sharing };
+  /**
+   * @param {Input} sharing scope_id, level, proposed_scopes and keep_authors
+   * @param {Proposal[]} step
+   */
+  #input(sharing, step = this.steps[0]) {
+    const items = step.map(({ change, resolve }) => ({
+      id: change.id,
+      state: change.field_state || change.state, // nodes of earlier releases have no field state
+      resolve: this.rejects ? "reject" : resolve || undefined,
+    }));
+
+    return { id: this.branch, items, ...sharing };
+  }
+
+  /**
+   * Reports whether only some fields of a command lose a conflict. The diff does not show the fields of each command,
+   * so this makes a dry run of each step in which the original wins a conflict.
+   * @param {AbortSignal} signal
+   */
+  async splitsFields(signal) {
+    for (const step of this.steps) {
+      const losing = new Set(step.filter((p) => p.resolve === "original").map((p) => p.change.id));
+      if (losing.size === 0) continue;
+
+      const input = { ...this.#input({}, step), dry_run: true };
+      const dry = await call("environment.merge", input, { signal }).catch(() => undefined); // the merge reports it
+      if (dry?.findings?.some((f) => f.code === "command-split" && losing.has(f.object_id ?? ""))) return true;
+    }
+
+    return false;
   }
 
   /**
@@ -120,7 +145,7 @@ class Merge {
       const result = await call("environment.merge", this.#input(sharing), { idempotencyKey: this.#key, headers: { "X-Request-Id": this.request } });
       if (result.public?.read) this.audience = readersOf(result.public);
       this.splits ||= (result.findings ?? []).some((/** @type {Row} */ f) =>
-        f.code === "command-split" && !this.merged.has(f.detail.match(/obj_[0-9a-f]{32}/g).at(-1)));
+        f.code === "command-split" && !this.merged.has(f.object_id));
       this.ended.push(...step);
       this.steps.shift();
     } catch (error) {
@@ -230,6 +255,7 @@ async function confirmation({ branch, shown, selected, rejects, stopped }, dialo
   const created = included.filter((p) => p.change.change === "created");
   const sharing = !rejects && created.length > 0 ? newObjectFields(created, signal) : undefined;
   const splits = rejects ? 0 : splitCommands(shown, included);
+  const splitsFields = !rejects && await merge.splitsFields(signal);
   const [progress, page] = [h("p", { class: "note", role: "status" }), location.href];
 
   const summary = () => [h("strong", {}, count(merge.ended.length, "change")), ` ${done}. `,
@@ -268,6 +294,8 @@ async function confirmation({ branch, shown, selected, rejects, stopped }, dialo
     !rejects && included.some((p) => p.change.cascades) && h("p", { class: "band warning" }, "A deletion also deletes the objects that refer to its object."),
     splits > 0 && h("p", { class: "band warning" },
       `This leaves out a part of ${count(splits, "command")} that changed several objects together.`),
+    splitsFields && h("p", { class: "band warning" },
+      "This merges only a part of a command, since its other changes lose a conflict."),
     warnings,
     merge.steps.length > 1 && note(`This takes ${merge.steps.length} steps. If one is refused, the earlier ones stay ${done}; one Undo reverts all.`),
     form([sharing?.element, progress], `${verb} ${count(included.length, "change")}`, submit),

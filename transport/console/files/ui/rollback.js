@@ -169,7 +169,7 @@ const openRollback = (entry) => openTask("Roll back", async (dialog, signal) => 
     }
     const content = await Promise.all([changesOf(entry, input.mode, s), sideEffects(entry, dry, signal)]);
     s.throwIfAborted();
-    previewed = { input: { ...input, ranges: rangesOf(dry) }, key: randomID(), request: randomID() };
+    previewed = { input: { ...input, ranges: rangesOf(input, dry) }, key: randomID(), request: randomID() };
     showCommand();
     confirm.hidden = false;
     return content;

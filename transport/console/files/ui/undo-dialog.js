@@ -52,7 +52,7 @@ const withoutAdvice = ({ detail }) => sentence(detail.split("; ")[0]);
  * @param {Totals} totals
  */
 export function problemText(reason, { conflicts }) {
-  const paths = reason.detail.includes("changed again later") && conflicts.get(reason.target_id ?? "");
+  const paths = reason.cause === "field-changed" && conflicts.get(reason.target_id ?? "");
   return paths ? `Changed again later: ${paths}` : withoutAdvice(reason);
 }
 
