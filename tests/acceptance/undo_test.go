@@ -29,7 +29,9 @@ import (
 var undoTickets = flag.Int("undo-tickets", 1000,
 	"tickets in TestUndoAmongColleagues, in steps of 500; its users make a fifth as many changes; the target is 100000")
 
-// helpdesk is an organization with many tickets, on three sealed nodes.
+var undoNodes = flag.Int("undo-nodes", 3, "nodes in TestUndoAmongColleagues")
+
+// helpdesk is an organization with many tickets, on sealed nodes.
 type helpdesk struct {
 	*migration
 	org        urn.ID
@@ -41,7 +43,8 @@ type helpdesk struct {
 
 func newHelpdesk(t *testing.T) *helpdesk {
 	t.Helper()
-	m := &migration{t: t, catalog: core.NewCatalog(), rig: newRig(t, nemesis.Options{Binary: filepath.Join(dir, "weir")})}
+	options := nemesis.Options{Binary: filepath.Join(dir, "weir"), Nodes: *undoNodes}
+	m := &migration{t: t, catalog: core.NewCatalog(), rig: newRig(t, options)}
 	m.startSealing(t)
 
 	var err error
@@ -71,7 +74,8 @@ func (h *helpdesk) populate() *helpdesk {
 	}
 
 	h.call(h.admin, "contract.set", `{"type":"ticket","schema":{"type":"object","required":["status"]}}`)
-	items := strings.Repeat(`,{"type":"ticket","data":{"status":"open","mail":"a@example.org","votes":0}}`, 500)[1:]
+	const ticket = `,{"type":"ticket","data":{"status":"open","mail":"a@example.org","votes":0,"urgent":%t}}`
+	items := (strings.Repeat(fmt.Sprintf(ticket, true), 50) + strings.Repeat(fmt.Sprintf(ticket, false), 450))[1:]
 	for len(h.tickets) < *undoTickets {
 		out := h.call(h.owner, "object.import", `{"items":[%s],"scope_id":%q,"level":"write"}`, items, h.org)
 		for _, item := range out["items"].([]any) {
@@ -179,19 +183,33 @@ func TestUndoAmongColleagues(t *testing.T) {
 	h.undo("a merge", 300, "undo", "--yes")
 	h.expectCount("data.status = 'open' and data.mail = 'proposer@example.org' and data.votes = 3", 300)
 
-	rewrite := h.weir("object", "rewrite", "ticket", "--jq", `.status = "archived"`)
-	h.expectCount("data.status = 'archived'", all)
-	h.undo("a rewrite", all, "undo", rewrite["request_id"].(string), "--yes")
-	h.expectCount("data.status = 'open'", all)
+	h.undoRewrite(all, `.status = "archived"`)
+	h.undoRewrite(all/10, `if .urgent then .status = "archived" else . end`)
+	h.putBack(all / 5)
+	h.putBack(all / 50)
+}
 
+// undoRewrite archives some tickets with a jq program, and undoes that.
+func (h *helpdesk) undoRewrite(changes int, program string) {
+	h.t.Helper()
+	rewrite := h.weir("object", "rewrite", "ticket", "--jq", program)
+	h.expectCount("data.status = 'archived'", changes)
+	h.undo("a rewrite", changes, "undo", rewrite["request_id"].(string), "--yes")
+	h.expectCount("data.status = 'open'", len(h.tickets))
+}
+
+// putBack lets the members change random tickets, and returns the organization to the moment before.
+func (h *helpdesk) putBack(changes int) {
+	h.t.Helper()
 	moment := h.call(h.owner, "object.create", `{"type":"marker","data":{}}`)["created_at"].(string)
-	random := rand.New(rand.NewPCG(1, 2))
-	h.change(all/5, func(i int) (op.Runner, objects.ModifyInput) {
-		in := objects.ModifyInput{ID: h.tickets[random.IntN(all)], Add: op.JSON(`{"data.votes":10}`)}
+	random := rand.New(rand.NewPCG(1, uint64(changes)))
+	h.change(changes, func(i int) (op.Runner, objects.ModifyInput) {
+		in := objects.ModifyInput{ID: h.tickets[random.IntN(len(h.tickets))], Add: op.JSON(`{"data.votes":10}`)}
 		in.Set = fmt.Appendf(nil, `{"status":"s%d"}`, i)
 
 		return h.members[i%len(h.members)], in
 	})
-	h.undo("an organization", all/5, "rollback", "create", "--scope-id", string(h.org), "--since", moment)
-	h.expectCount("data.status = 'open' and data.votes < 10", all)
+
+	h.undo("an organization", changes, "rollback", "create", "--scope-id", string(h.org), "--since", moment)
+	h.expectCount("data.status = 'open' and data.votes < 10", len(h.tickets))
 }
