@@ -55,6 +55,8 @@ type publicAccess struct {
 	// rule is set if it can restrict public readers. targets are its bindings that depend on the entity.
 	rule    *rules.Stored
 	targets []rules.Target
+
+	indirect indirectAccess
 }
 
 // findPublicAccess returns the public access that the entity of each step gives before the rollback.
@@ -79,7 +81,9 @@ func (r *rollback) findPublicAccess() map[*step]publicAccess {
 		}
 
 		rule, targets := s.restriction(r.tx)
-		all[s] = publicAccess{grants: s.publicGrants(r.tx), rule: rule, targets: targets}
+		all[s] = publicAccess{
+			grants: s.publicGrants(r.tx), rule: rule, targets: targets, indirect: s.indirectAccess(r.tx),
+		}
 	}
 
 	return all
@@ -173,6 +177,10 @@ func (r *rollback) checkPublicAccess(before map[*step]publicAccess) (repeat erro
 	}
 
 	for _, s := range r.done {
+		if warning := s.indirectAccess(r.tx).warningFor(before[s].indirect); warning != "" {
+			r.warn(warning)
+		}
+
 		reason := r.widening(s, before[s])
 		if reason == "" {
 			continue

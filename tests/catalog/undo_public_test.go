@@ -157,6 +157,44 @@ func TestUndoWarnsOfARuleThatMayCoverPublicObjects(t *testing.T) {
 	wantWarning(t, p.mustUndo("root", "bind", ""), "if the rule covered public objects")
 }
 
+func TestUndoWarnsOfIndirectPublicAccess(t *testing.T) {
+	const setReference = `root contract.set {"type":"comment","schema":{},` +
+		`"references":[{"path":"data.post","type":"post","inherit":%t}]}`
+
+	for name, c := range map[string]struct {
+		before          []string
+		narrow, warning string
+	}{
+		"suspension": {
+			[]string{
+				`root principal.create {"kind":"user"} una=id`,
+				`una org.create {"name":"Acme","slug":"acme"} org=org.id`,
+			},
+			`root org.suspend {"id":"$org"}`, "if it has public scopes",
+		},
+		"read policy": {nil, `root read.set_policy {"type":"post","mode":"strict"}`, "ends a strict read policy"},
+		"inherit": {
+			[]string{fmt.Sprintf(setReference, true)}, fmt.Sprintf(setReference, false), "if its targets are public",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			p := newBlog(t)
+			for _, line := range c.before {
+				p.must(parse(line))
+			}
+
+			p.change("narrow", c.narrow)
+			p.answers(`root rollback.create {"request_id":"narrow","dry_run":true}`, c.warning, true)
+			wantWarning(t, p.mustUndo("root", "narrow", ""), c.warning)
+
+			redo := p.mustUndo("root", "undo-narrow", "")
+			if strings.Contains(fmt.Sprint(redo.Warnings), c.warning) {
+				t.Errorf("the undo of the undo narrows public access, but has the warnings %q", redo.Warnings)
+			}
+		})
+	}
+}
+
 func TestUndoRestoresADeletedPublicObjectWithAWarning(t *testing.T) {
 	p := newBlog(t)
 	p.do(sharePost)
