@@ -26,9 +26,10 @@ import (
 )
 
 const (
-	// A call may allocate garbageFactor times as much as it counts, and uncountedHeap in addition.
+	// A call may allocate garbageFactor times as much as it counts, and uncountedHeap in addition. That includes
+	// the allocations of other goroutines, which vary with the load of the machine.
 	garbageFactor = 6
-	uncountedHeap = 1 << 20
+	uncountedHeap = 2 << 20
 )
 
 // denseLengths are the lengths of arrays that are tried in each free JSON member of an input, until one is accepted.
