@@ -95,6 +95,7 @@ func TestCopyUnderLoadIsDoneOnce(t *testing.T) {
 	w := newTestCluster(t)
 	w.form("a", "b", "c")
 	w.cut()
+
 	ctx, cancel := context.WithCancel(t.Context())
 	nodes := []*testNode{w.nodes["a"], w.nodes["b"], w.nodes["c"]}
 	var load sync.WaitGroup
@@ -108,6 +109,7 @@ func TestCopyUnderLoadIsDoneOnce(t *testing.T) {
 			}
 		})
 	}
+
 	d := w.start("d", 0)
 	d.awaitReady()
 	eventually(t, "the new node has a vote", func() bool {
@@ -117,8 +119,10 @@ func TestCopyUnderLoadIsDoneOnce(t *testing.T) {
 	load.Wait()
 	w.same("k3")
 	eventually(t, "what was still under way is everywhere", func() bool { return d.read(t, "l0") == w.leader().read(t, "l0") })
-	if copied, installed, exported := w.transfers(); copied != 1 || installed != 0 || exported != 1 {
-		t.Errorf("%d states were copied, %d sent by Raft, %d written", copied, installed, exported)
+
+	// Another follower that stalls under this load can need a state too, so only the new node counts.
+	if s := d.Status(); s.Copied != 1 || s.Installed != 0 {
+		t.Errorf("the new node has copied %d states, and Raft has sent it %d", s.Copied, s.Installed)
 	}
 }
 

@@ -60,12 +60,18 @@ func TestVoteSkipsBrokenConnections(t *testing.T) {
 	w := formWithElection(t, 3, 5*time.Minute)
 	for _, to := range []string{"n2", "n1"} { // n2 wins among equal logs
 		if leader := w.leader(); leader.name != to {
+			eventually(t, to+" can lead", func() bool {
+				_, err := leader.MayHandOver(t.Context(), to)
+				return err == nil
+			})
+
 			if err := leader.members.Transfer(t.Context(), to); err != nil {
 				t.Fatal(err)
 			}
 		}
 		eventually(t, to+" leads", func() bool { return w.nodes[to].Status().Leading })
 	}
+
 	w.restart(w.kill(w.nodes["n0"])).awaitReady()
 	w.nodes["n1"].write(t, "round", "1")
 	for _, r := range w.nodes {

@@ -91,9 +91,12 @@ func TestInterruptedRecoveryContinues(t *testing.T) {
 	for i := range 2 * 64 {
 		kept.write(t, "x", fmt.Sprint(i))
 	}
+
+	kept.read(t, "x") // the other two can commit a write before it is in this log
 	for _, name := range []string{"a", "b", "c"} {
 		w.kill(w.nodes[name])
 	}
+
 	before := kept.engine.Published()
 	dies := func([]Entry) bool { return false }
 	config := Config{
@@ -107,6 +110,7 @@ func TestInterruptedRecoveryContinues(t *testing.T) {
 	if err != nil || found.Unsure <= 64 {
 		t.Fatalf("%+v, %v", found, err)
 	}
+
 	for _, dies = range []func([]Entry) bool{
 		func(entries []Entry) bool { return len(entries) < 64 },                                    // in the tail
 		func(entries []Entry) bool { return len(entries) == 1 && entries[0].Configuration != nil }, // behind it
@@ -124,6 +128,7 @@ func TestInterruptedRecoveryContinues(t *testing.T) {
 			t.Fatalf("half recovered, its state is set aside: %v", err)
 		}
 	}
+
 	dies = func([]Entry) bool { return false }
 	for _, dry := range []bool{true, false} {
 		r, err := Recover(config, dry)

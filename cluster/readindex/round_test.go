@@ -95,13 +95,15 @@ func startBares(t *testing.T, n *memnet.Network, servers ...raft.Server) map[raf
 	for i := range servers {
 		servers[i].Address = raft.ServerAddress(servers[i].ID)
 	}
+
 	for i, s := range servers {
-		patience := 300 * time.Millisecond
+		patience := 1500 * time.Millisecond // an idle leader contacts its followers only every 500 ms
 		if i == 0 {
 			patience = time.Minute
 		}
 		nodes[s.ID] = startBare(t, n, s.ID, raft.Configuration{Servers: servers}, patience)
 	}
+
 	t.Cleanup(func() { // what still waits for an answer ends before the nodes do
 		for a := range nodes {
 			for b := range nodes {
@@ -109,6 +111,7 @@ func startBares(t *testing.T, n *memnet.Network, servers ...raft.Server) map[raf
 			}
 		}
 	})
+
 	return nodes
 }
 
