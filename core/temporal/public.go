@@ -138,6 +138,11 @@ func onlyPublic(v state.View, all []publicGrant) []publicGrant {
 
 func isPublicScope(v state.View, id urn.ID) bool { return id != "" && tenancy.PublicOf(v, id) != nil }
 
+// isPublicObject reports whether an object, or the object of a file, is in a public scope.
+func isPublicObject(v state.View, id urn.ID) bool {
+	return len(target{objects.Past, objects.Granting(v, id)}.publicGrants(v)) > 0
+}
+
 // restriction returns the rule of a rule or an active binding, with its targets, if it can restrict public readers.
 func (t target) restriction(v state.View) (*rules.Stored, []rules.Target) {
 	id := t.id
@@ -177,7 +182,7 @@ func (r *rollback) checkPublicAccess(before map[*step]publicAccess) (repeat erro
 	}
 
 	for _, s := range r.done {
-		if warning := s.indirectAccess(r.tx).warningFor(before[s].indirect); warning != "" {
+		if warning := s.indirectWarning(r.tx, before[s].indirect); warning != "" {
 			r.warn(warning)
 		}
 
@@ -245,12 +250,10 @@ func (r *rollback) liftsRule(before *publicAccess) bool {
 		isOrg := t.TargetType == rules.TargetScope && urn.IsValid(id, urn.PrefixOrg)
 		switch {
 		case isOrg || t.TargetType == rules.TargetObjectType:
-			if r.in.Mode == Fields {
-				r.warn(publicMayWiden)
-			}
+			r.warn(publicMayWiden)
 		case t.TargetType == rules.TargetScope && isPublicScope(r.tx, id):
 			return true
-		case t.TargetType == rules.TargetObject && len(target{objects.Past, id}.publicGrants(r.tx)) > 0:
+		case t.TargetType == rules.TargetObject && isPublicObject(r.tx, id):
 			return true
 		}
 	}

@@ -149,12 +149,15 @@ func TestUndoThatGivesThePublicNothingSucceeds(t *testing.T) {
 	}
 }
 
-func TestUndoWarnsOfARuleThatMayCoverPublicObjects(t *testing.T) {
+func TestUndoLiftsNoRuleFromAPublicFile(t *testing.T) {
 	p := newBlog(t)
-	p.do(createMask)
-	p.change("bind", `root rule.bind {"id":"$rule","target_type":"object_type","target_id":"post"}`)
+	p.do(sharePost)
+	p.do(`root file.put {"id":"$post","key":"a"} file=id`)
+	p.do(`root rule.create {"name":"closed","rule_type":"access","effect":"deny",` +
+		`"conditions":{"action":"read","role":"viewer"}} rule=id`)
 
-	wantWarning(t, p.mustUndo("root", "bind", ""), "if the rule covered public objects")
+	p.change("narrow", `root rule.bind {"id":"$rule","target_type":"object","target_id":"$file"}`)
+	p.refusesUndo("root", "narrow", fault.RollbackConflict, "rule.unbind")
 }
 
 func TestUndoWarnsOfIndirectPublicAccess(t *testing.T) {
@@ -173,8 +176,17 @@ func TestUndoWarnsOfIndirectPublicAccess(t *testing.T) {
 			`root org.suspend {"id":"$org"}`, "if it has public scopes",
 		},
 		"read policy": {nil, `root read.set_policy {"type":"post","mode":"strict"}`, "ends a strict read policy"},
+		"read policy of the cluster": {
+			[]string{`root read.set_policy {"mode":"strict"}`, `root read.set_policy {"type":"post","mode":"off"}`},
+			`root read.set_policy {"type":"post","mode":"default"}`, "ends a strict read policy",
+		},
+		"rule for a type": {
+			[]string{createMask},
+			`root rule.bind {"id":"$rule","target_type":"object_type","target_id":"post"}`,
+			"if the rule covered public objects",
+		},
 		"inherit": {
-			[]string{fmt.Sprintf(setReference, true)}, fmt.Sprintf(setReference, false), "if its targets are public",
+			[]string{fmt.Sprintf(setReference, true)}, fmt.Sprintf(setReference, false), "a reference with inherit",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

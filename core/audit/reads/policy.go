@@ -182,6 +182,15 @@ func modeOf(v state.View, id urn.ID) string {
 	return Default
 }
 
+// ModesOf returns the mode of a policy, and the mode that applies, which is the cluster's in place of Default.
+func ModesOf(v state.View, id urn.ID) (own, applied string) {
+	if own = modeOf(v, id); own != Default {
+		return own, own
+	}
+
+	return own, modeOf(v, ofCluster)
+}
+
 // belongs reports whether a principal is, or ever was, a member of a strict scope or of a
 // scope below one, directly or by its current groups.
 func belongs(v state.View, principal urn.ID) bool {
