@@ -48,6 +48,7 @@ func TestModuleThatCannotBeLoadedObeysOnError(t *testing.T) {
 			w.Play(`una@org start {} soft=id << {"name":"soft","version":"1","hooks":[{"before":"object.write","types":["note","memo"],"on_error":"allow"}]} | refuse
 				una@org start {} strict=id << {"name":"strict","version":"1","hooks":[{"before":"object.write","types":["invoice"]}]} | allow
 				una@org start {} << {"name":"later","version":"1","hooks":[{"before":"object.write","types":["memo"]}]} | refuse`)
+
 			later := "dependency-unavailable ~later"
 			if c.read == nil {
 				w.runtime.Pool = sandbox.New(sandbox.Config{Command: []string{filepath.Join(t.TempDir(), "absent")}})
@@ -58,6 +59,7 @@ func TestModuleThatCannotBeLoadedObeysOnError(t *testing.T) {
 					una plugin.activate {"id":"$soft"}`)
 				chunks.err, later = c.read, "hook-refused ~later"
 			}
+
 			w.Play(`otto@org object.create {"type":"note","data":{}} note=id
 				root audit.admin_entries {"target_id":"$note"} -> items.0.metadata.failed_plugin_1=$soft
 				otto@org object.import {"items":[{"type":"note","data":{}}]} -> items.*.status=created
@@ -66,13 +68,29 @@ func TestModuleThatCannotBeLoadedObeysOnError(t *testing.T) {
 			if _, err := w.runtime.Flush(t.Context()); err != nil {
 				t.Fatal(err)
 			}
+
 			w.Play(`una plugin.runs {"id":"$soft"} -> before_failures=3
 				una plugin.runs {"id":"$strict"} -> before_failures=1`)
 			if c.read != nil {
 				chunks.err = nil
-				w.Play(`until otto@org object.create {"type":"invoice","data":{}} -> type=invoice`)
+				w.retry(t, `otto@org object.create {"type":"invoice","data":{}} -> type=invoice`)
 			}
 		})
+	}
+}
+
+// retry repeats the call of a line until it meets its expectations. The pool returns the error of a load for as long as
+// that load took. No change of the store marks the end of this time, so the verb until would wait in vain.
+func (w *pluginWorld) retry(t *testing.T, line string) {
+	t.Helper()
+
+	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+	defer cancel()
+
+	for problem := w.Problem(line); problem != ""; problem = w.Problem(line) {
+		if ctx.Err() != nil {
+			t.Fatalf("%s still fails after the last attempt: %s", line, problem)
+		}
 	}
 }
 
