@@ -84,16 +84,19 @@ func TestMonitoringAsksForWhatThereIs(t *testing.T) {
 // once.
 func TestObjectives(t *testing.T) {
 	requests := func() int64 {
-		out := root().must(t, "GET", "/v1/admin/slo", nil)
-		if nodes := out["nodes"].([]any); len(nodes) != 3 {
-			t.Errorf("the nodes %v answer", nodes)
-		}
+		var out object
+		until(t, "a reply of each node within its second", func(context.Context) bool {
+			out = root().must(t, "GET", "/v1/admin/slo", nil)
+			return len(out["nodes"].([]any)) == 3
+		})
+
 		public := out["objectives"].([]any)[0].(map[string]any)
 		if public["class"] != "public" || public["target"] != json.Number("0.999") {
 			t.Errorf("the first objective is %v", public)
 		}
 		return num(public["requests"])
 	}
+
 	before := requests()
 	for node := range 3 {
 		root().at(t, node, "GET", "/v1/me", nil).good(t)

@@ -3,6 +3,7 @@
 package acceptance_test
 
 import (
+	"context"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -168,13 +169,17 @@ func TestA8_02Circuits(t *testing.T) {
 	}).good(t)
 	defer root().ask(t, "DELETE", "/v1/audit/witnesses/w", nil)
 	state("2")
-	list := root().must(t, "GET", "/v1/admin/circuits", nil)["circuits"].([]any)
-	if !slices.ContainsFunc(list, func(c any) bool {
-		circuit := c.(map[string]any)
-		return circuit["target"] == target && circuit["state"] == "open"
-	}) {
-		t.Errorf("the circuits are %v", list)
-	}
+
+	// The list omits a node that does not reply within a second.
+	until(t, "the open circuit in the list", func(context.Context) bool {
+		list := root().must(t, "GET", "/v1/admin/circuits", nil)["circuits"].([]any)
+
+		return slices.ContainsFunc(list, func(c any) bool {
+			circuit := c.(map[string]any)
+			return circuit["target"] == target && circuit["state"] == "open"
+		})
+	})
+
 	well.Store(true)
 	state("0")
 	force := func(how string) {
