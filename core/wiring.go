@@ -168,6 +168,7 @@ func objectCallbacks() objects.Wiring {
 		RenamedFields:   contract.RenamedFields,
 		Inherits:        grants.Inherits,
 		ThroughWarning:  grants.ThroughWarning,
+		ExamineQuery:    guards.OfQuery,
 		OrgOfKey:        connector.OrgOfKey,
 
 		CheckDestination: tenancy.CheckDestination,

@@ -97,25 +97,14 @@ func (w Walked) DeniedUpTo(last urn.ID) (n uint64) {
 	return n
 }
 
-// MatchingAll is Matching for a call with all_data.
-func MatchingAll(v *op.View, in ListInput, after urn.ID, limit int, only ...urn.ID) (all []*Header, _ Walked, _ error) {
-	in.Order = "created_at"
-	q, err := newQuery(v, &in)
-	if err != nil {
-		return nil, Walked{}, err
-	}
-
-	q.only = only
-	walked, err := q.walkAll(after, func(h *Header) bool {
-		all = append(all, h)
-		return len(all) < limit
-	})
-
-	return all, walked, err
-}
-
 // walkAll visits the objects of one page that match the query, in the order of their IDs, until visit returns false.
 func (q *query) walkAll(after urn.ID, visit func(h *Header) (more bool)) (Walked, error) {
+	recordSteps, err := q.followSteps()
+	if err != nil {
+		return Walked{}, err
+	}
+	defer recordSteps()
+
 	s := q.selectAll()
 	q.selection = s
 	end := func(next urn.ID) (Walked, error) { return Walked{next, s.denied, q.Descending}, nil }
@@ -162,7 +151,7 @@ func (q *query) walkAll(after urn.ID, visit func(h *Header) (more bool)) (Walked
 		}
 
 		switch {
-		case run.Exhausted() && q.in.Offset > 0:
+		case run.Exhausted() && (q.in.Offset > 0 || candidates == 1):
 			return Walked{}, tooMuch()
 		case run.Exhausted(): // the object was not evaluated
 			return end(after)

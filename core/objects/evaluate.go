@@ -32,6 +32,12 @@ func (q *query) run(o search.Options) (search.Result, error) {
 		q.tested = q.newTestedTypes()
 	}
 
+	recordSteps, err := q.followSteps()
+	if err != nil {
+		return search.Result{}, err
+	}
+	defer recordSteps()
+
 	found, err := q.evaluate(o)
 	if err == nil {
 		q.tested.record(found.Count)
@@ -60,7 +66,7 @@ func (q *query) evaluate(o search.Options) (search.Result, error) {
 	past, drafted := q.newPastGate(), q.drafted()
 	o.Replaced = search.NewIDSet(drafted)
 	run, e := q.Start(o), q.newEvaluation()
-	if cache, ok := v.Services[op.ServiceOf[Cache]()].(Cache); ok && q.selection.Cacheable() && !stale && !q.withoutCache {
+	if cache, ok := cacheOf(v); ok && q.selection.Cacheable() && !stale {
 		done, err := e.load(cache, run.Needs())
 		if err != nil {
 			return search.Result{}, err
@@ -68,10 +74,7 @@ func (q *query) evaluate(o search.Options) (search.Result, error) {
 		defer done()
 	}
 
-	e.gate = q.selection.Gate(e.tables)
-	if past != nil {
-		past.Gate, e.gate = e.gate, past
-	}
+	e.setGate(past)
 	run.Evaluate(func(r *search.Run) {
 		e.addSources(r, e.accepted)
 		addEach(r, q.selection.Others())
@@ -136,10 +139,16 @@ func (q *query) newEvaluation() *evaluation {
 
 // load sets the tables. done must be called after their use.
 func (e *evaluation) load(cache Cache, needs *search.Needs) (done func(), err error) {
+	if e.loadsNothing {
+		e.useLoaded(cache, needs)
+		return func() {}, nil
+	}
+
 	if len(e.offered) == 0 {
 		e.tables, done, err = cache.Tables(e.v, e.selection.Sources(), needs)
 		return done, err
 	}
+
 	// The offered tables come first, because the others hold a place of a limit.
 	offered, err := cache.OfferedTables(e.v, e.sourcesAt(e.offered), needs)
 	if err != nil {
@@ -155,6 +164,25 @@ func (e *evaluation) load(cache Cache, needs *search.Needs) (done func(), err er
 	return done, err
 }
 
+// useLoaded sets the tables of the accepted sources that the cache has already.
+func (e *evaluation) useLoaded(cache Cache, needs *search.Needs) {
+	sources := e.selection.Sources()
+	loaded := slices.DeleteFunc(slices.Clone(e.accepted), func(at int) bool { return !cache.Has(&sources[at]) })
+
+	for i, t := range cache.ReadyTables(e.v, e.sourcesAt(loaded), needs) {
+		e.tables[loaded[i]] = t
+	}
+}
+
+// setGate sets the gate for the tables. past is nil unless the query is about the past.
+func (e *evaluation) setGate(past *pastGate) {
+	e.gate = e.selection.Gate(e.tables)
+	if past != nil {
+		past.Gate = e.gate
+		e.gate = past
+	}
+}
+
 func (e *evaluation) sourcesAt(positions []int) []Source {
 	all, some := e.selection.Sources(), make([]Source, len(positions))
 	for i, at := range positions {
@@ -163,15 +191,22 @@ func (e *evaluation) sourcesAt(positions []int) []Source {
 	return some
 }
 
-// addSources adds the objects of some sources.
-func (e *evaluation) addSources(run *search.Run, positions []int) {
+// inputs returns the tables of some sources.
+func (e *evaluation) inputs(positions []int) []search.Input {
 	inputs := make([]search.Input, 0, len(positions))
 	for _, at := range positions {
 		if e.tables[at] != nil {
 			inputs = append(inputs, search.Input{Table: e.tables[at], Source: at})
 		}
 	}
-	run.Scan(inputs, e.gate)
+
+	return inputs
+}
+
+// addSources adds the objects of some sources.
+func (e *evaluation) addSources(run *search.Run, positions []int) {
+	run.Scan(e.inputs(positions), e.gate)
+
 	for _, at := range positions {
 		switch {
 		case e.tables[at] != nil:
@@ -308,15 +343,26 @@ func (q *query) read(id search.ID) *search.Document {
 
 	q.tested.add(h.Type)
 
-	counting := withoutColdStore(q.v)
+	d, mask := document(q.v, h)
+	q.NoteMask(mask)
+
+	return d
+}
+
+// document returns an object that the caller reads, without the paths that its mask hides.
+func document(v *op.View, h *Header) (*search.Document, *redaction.Mask) {
+	counting := withoutColdStore(v)
 	counting.Masks = &op.MaskBudget{}
-	c := current(q.v, h).Output(counting, Recipient{Authorized: true})
-	q.NoteMask(c.Mask)
-	return &search.Document{Property: h.Property, Data: c.Mask.Omit(c.Data), Work: search.WorkPerMaskCost * counting.Masks.Spent()}
+	c := current(v, h).Output(counting, Recipient{Authorized: true})
+	work := search.WorkPerMaskCost * counting.Masks.Spent()
+
+	return &search.Document{Property: h.Property, Data: c.Mask.Omit(c.Data), Work: work}, c.Mask
 }
 
 // tooMuch returns the fault of a query that has reached the limit of search.Run.
 func tooMuch() *fault.Fault {
-	return fault.New(fault.LimitExceeded, "the query matches too many patterns with long texts, or has too many distinct values; use fewer LIKE "+
-		"conditions or a search, narrow it with type, scope_id, owned_only or a further condition, or list in the order created_at")
+	return fault.New(fault.LimitExceeded, "the query matches too many patterns with long texts, "+
+		"has too many distinct values, or steps from one object to more than 4 MiB of values; "+
+		"use fewer LIKE conditions or a search, narrow it with type, scope_id, owned_only or a further condition, "+
+		"or list in the order created_at")
 }

@@ -5,7 +5,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weir-store/weir/core/calendar"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects/search"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -16,7 +18,7 @@ type ListInput struct {
 	Type      string `json:"type,omitempty" op:"query,max=128,completes=object_type" doc:"list only objects of this type"`
 	OwnedOnly bool   `json:"owned_only,omitempty" op:"query" doc:"list only objects that you own, without offers"`
 	Include   string `json:"include,omitempty" op:"query,enum=tombstoned" doc:"tombstoned: also list your deleted objects"`
-	Order     string `json:"order,omitempty" op:"query,max=4096" doc:"up to three paths, such as -data.due,data.title; a minus reverses one, and lower(PATH) ignores case; the default is created_at, oldest first, or with search the best hit first"`
+	Order     string `json:"order,omitempty" op:"query,max=4096" doc:"up to three paths, such as -data.due,data.author->data.name; a minus reverses one, lower(PATH) ignores case, and referrers(TYPE:PATH) is their number; the default is created_at, oldest first, or with search the best hit first"`
 	AllData   bool   `json:"all_data,omitempty" op:"query" doc:"list the objects of all owners, of one type; requires the permission data.read"`
 
 	CreatedAfter  state.Time `json:"created_after,omitzero" op:"query" doc:"list only objects created after this time"`
@@ -27,6 +29,7 @@ type ListInput struct {
 	Offset int `json:"offset,omitempty" op:"query,perpage,min=0,max=100000" doc:"skip this many items; not with cursor"`
 	Where
 	Related
+	QueryOptions
 }
 
 func (in *ListInput) validate() *fault.Fault {
@@ -92,10 +95,11 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Object]]{
 	Name:     "list",
 	Summary:  "List, filter, sort and search the objects that you can see.",
 	Doc:      relatedDoc,
-	Schema:   9,
+	Schema:   10,
 	Faults:   []fault.Code{fault.ValidationFailed, fault.LimitExceeded, fault.NotFound},
 	Route:    "GET /v1/objects",
 	Access:   op.Publicly(op.Anyone("list"), func(in ListInput) op.PublicRead { return in.publicRead(in.Type) }),
+	Needs:    []op.Service{op.ServiceOf[calendar.Calendar]()},
 	Example:  ListInput{Type: "note", Order: "-created_at"},
 	Result:   op.NewPage([]Object{example}, ""),
 	Validate: (*ListInput).validate,
@@ -107,29 +111,46 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Object]]{
 	if err != nil {
 		return op.Page[Object]{}, err
 	}
-	if !v.Caller.AllData && in.Indexed() && slices.Contains(keyOrders, in.Order) {
-		page, err := b.page(in.walk(v, b))
-		if err == nil && v.Count {
-			var all Counted
-			all, err = countPlain(v, in)
-			page.Total, page.OffersOmitted = new(int64(all.Count)), all.OffersOmitted
-		}
+
+	page, q, err := in.fill(v, b)
+	if err != nil {
 		return page, err
 	}
-	q, err := newQuery(v, &in)
+
+	e, err := in.examine(v, q, b.related.mentions)
+
+	return WithExamination(page, e), err
+})
+
+// fill fills a page. The query is nil if the indexes were enough.
+func (in *ListInput) fill(v *op.View, b *pageBuilder) (page op.Page[Object], _ *search.Query, err error) {
+	if !v.Caller.AllData && in.Indexed() && slices.Contains(keyOrders, in.Order) {
+		page, err = b.page(in.walk(v, b))
+		if err == nil && v.Count {
+			var all Counted
+			all, err = countPlain(v, *in)
+			page.Total = new(int64(all.Count))
+			page.OffersOmitted = all.OffersOmitted
+		}
+
+		return page, nil, err
+	}
+
+	q, err := newQuery(v, in)
 	if err != nil {
-		return op.Page[Object]{}, err
+		return page, nil, err
 	}
 
 	if v.Caller.AllData {
-		return q.listAll(b)
+		page, err = q.listAll(b)
+		return page, &q.Query, err
 	}
 
-	page, err := q.list(b)
+	page, err = q.list(b)
 	page.Warning = cmp.Or(in.PublicWarning(v), in.ThroughWarning(v), page.Warning)
 
-	return page, err
-})
+	return page, &q.Query, err
+}
 
 // walk fills a page from the indexes, and returns the cursor of the next one.
 func (in *ListInput) walk(v *op.View, b *pageBuilder) op.Cursor {

@@ -1,6 +1,7 @@
 package objects
 
 import (
+	"cmp"
 	"iter"
 
 	"github.com/weir-store/weir/core/objects/search"
@@ -39,6 +40,8 @@ func (h *Header) ListFiles(v *op.View, in FileQuery) (op.Page[Object], error) {
 	if len(page.Items) == 0 && (in.Filter != "" || in.Prefix != "") { // other pages are recorded with their files
 		h.AuditTestedFiles(v)
 	}
+
+	page.Warning = cmp.Or(page.Warning, firstMistake(&q.Query))
 
 	return page, err
 }

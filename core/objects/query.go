@@ -57,8 +57,8 @@ type query struct {
 	referred *[]urn.ID
 	// parent is set for a query about the files of an object.
 	parent urn.ID
-	// withoutCache keeps the query from loading its objects into the cache.
-	withoutCache bool
+	// loadsNothing keeps the query from loading its objects into the cache.
+	loadsNothing bool
 	// sortsAllData is set for a list with all_data in an order other than creation. Other such queries use no cache.
 	sortsAllData bool
 	// selection has the objects that the caller reads.
@@ -69,6 +69,8 @@ type query struct {
 	collected []func() int
 	// tested is nil unless a read policy may record the run.
 	tested *testedTypes
+	// steps is nil until a query with steps runs.
+	steps *stepReader
 }
 
 // keyOrders are the orders that the indexes have.
@@ -76,7 +78,12 @@ var keyOrders = []string{"", "created_at", "-created_at", "type", "-type"}
 
 // newQuery parses the parameters of a list, and runs its subqueries.
 func newQuery(v *op.View, in *ListInput) (*query, error) {
-	q := &query{v: v, in: in}
+	zone, f := in.zone(v)
+	if f != nil {
+		return nil, f
+	}
+
+	q := &query{Query: search.Query{Zone: zone}, v: v, in: in}
 	if in.Filter != "" {
 		if f := q.Where(in.Filter); f != nil {
 			return nil, f
@@ -151,6 +158,11 @@ func (q *query) list(b *pageBuilder) (page op.Page[Object], err error) {
 	if len(after) > 0 {
 		o.After = after
 	}
+
+	if err := q.countOrderedReferrers(); err != nil {
+		return page, err
+	}
+
 	found, err := q.run(o)
 	if err != nil {
 		return page, err
@@ -198,34 +210,67 @@ func cursorAt(position []byte) op.Cursor {
 	return op.Cursor(base64.RawURLEncoding.EncodeToString(position))
 }
 
-// Matching returns up to limit objects that a list selects, in the order of their IDs, and the ID to continue after if there may be
-// more. If IDs are given, it looks only at these. It ignores the order and the paging of the list, and records no read. In a view of
-// the past, v.At must be set.
-func Matching(v *op.View, in ListInput, after urn.ID, limit int, only ...urn.ID) (all []*Header, next urn.ID, err error) {
+// Matched are the objects of one page of an export.
+type Matched struct {
+	Headers []*Header
+	Walked
+	Examination
+}
+
+// Matching returns up to limit objects that a list selects, in the order of their IDs. If IDs are given, it looks only
+// at these. It ignores the order and the paging of the list, and records no read. A view of the past must have v.At.
+func Matching(v *op.View, in ListInput, after urn.ID, limit int, only ...urn.ID) (out Matched, err error) {
 	in.Order = "created_at"
 	q, err := newQuery(v, &in)
 	if err != nil {
-		return nil, "", err
+		return out, err
 	}
-	q.only, q.allOffers = only, true // an export must be whole, and its pages end early instead of failing
+
+	q.only = only
+	if in.AllData {
+		out.Walked, err = q.walkAll(after, func(h *Header) bool {
+			out.Headers = append(out.Headers, h)
+			return len(out.Headers) < limit
+		})
+	} else {
+		out.Headers, out.Next, err = q.matching(after, limit)
+	}
+
+	if err != nil {
+		return out, err
+	}
+
+	out.Examination, err = in.examine(v, &q.Query, nil)
+
+	return out, err
+}
+
+// matching is Matching without all_data. next is the ID to continue after if there may be more.
+func (q *query) matching(after urn.ID, limit int) (all []*Header, next urn.ID, err error) {
+	q.allOffers = true // an export must be whole, and its pages end early instead of failing
 	o := search.Options{Limit: limit}
 	if id, ok := after.Bytes(); ok {
 		o.After = id[:]
 	}
+
 	found, err := q.run(o)
 	if err != nil {
 		return nil, "", err
 	}
+
 	if found.Incomplete {
 		return nil, "", tooMuch()
 	}
+
 	for _, hit := range found.Hits {
 		if h, ok := q.header(hit.ID); ok && !h.IsFile() {
 			all = append(all, h)
 		}
 	}
+
 	if found.Next != nil {
 		next = objectID(q.IDAt(found.Next))
 	}
+
 	return all, next, nil
 }

@@ -2,18 +2,18 @@ package objects
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects/search"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
 
 // Related selects the fields of objects, and the related objects that come with them. The inputs of a get and a list embed it.
 type Related struct {
 	Fields       string `json:"fields,omitempty" op:"query,perpage,max=4096" doc:"return only these paths: data.title,data.due"`
-	Expand       string `json:"expand,omitempty" op:"query,perpage,max=4096" doc:"include the objects at these paths: data.author"`
+	Expand       string `json:"expand,omitempty" op:"query,perpage,max=4096" doc:"include the objects at these paths: data.author,data.album->data.artist"`
 	ExpandFields string `json:"expand_fields,omitempty" op:"query,perpage,max=4096" doc:"fields of the included objects"`
 	Referrers    string `json:"referrers,omitempty" op:"query,perpage,max=4096" doc:"count referring objects by type and path: vote:data.idea"`
 }
@@ -31,56 +31,80 @@ const (
 	maxIncludedBytes = 4 << 20
 	// maxLookups is the number of IDs after which a page takes no further item. Missing and unreadable objects count alike.
 	maxLookups = 10_000
+	// maxPending is the number of IDs after which the steps from one item go no further.
+	maxPending = 100_000
 )
 
 // relations applies a Related to the objects of one answer.
 type relations struct {
-	// v is the view of the call. byID is the view for included objects, which any public scope can make readable if one counts for the call.
-	v, byID *op.View
-	// newest is nil, unless the call continues a list at an earlier revision. It has the public access of byID.
-	newest *op.View
-	// list has the restrictions of the call.
-	list *ListInput
+	targetFinder
 
 	fields, includedFields search.Fields
-	expand                 []search.Path
+	expand                 []search.Route
 	referrers              []search.Referrer
+	mentions               []search.Mention
 
-	// included has the objects in the order in which they were found, and bytes is their size. seen has all IDs that were looked up.
+	// included has the objects in the order in which they were found, and bytes is their size.
 	included []Object
 	bytes    int
-	seen     map[urn.ID]bool
+	// seen has all IDs that were looked up, each with the rests of the routes that were followed from it.
+	seen map[urn.ID][]string
 	// exceeded reports that an object did not fit.
 	exceeded bool
 }
 
 // newRelations parses the parameters in list.Related.
 func newRelations(v *op.View, list *ListInput) (*relations, error) {
-	r := &relations{v: v, byID: withPublicIn(v, op.AnyScope), list: list}
-	if v.Continues && list.publicRead("").In != "" {
-		r.newest = v.WithPublicIn(op.AnyScope)
-		r.newest.View = v.Now
-		r.newest.At = v.Time
-	}
+	r := &relations{targetFinder: newTargetFinder(v, list)}
 
 	var faults [4]*fault.Fault
-	r.fields, faults[0] = search.ParseFields(list.Fields, "fields")
+	var fields []search.Path
+	fields, faults[0] = search.ParseFieldPaths(list.Fields, "fields")
 	r.expand, faults[1] = search.ParseExpand(list.Expand)
 	r.includedFields, faults[2] = search.ParseFields(list.ExpandFields, "expand_fields")
 	r.referrers, faults[3] = search.ParseReferrers(list.Referrers)
 	if f := cmp.Or(faults[:]...); f != nil {
 		return nil, f
 	}
+
+	if fields != nil {
+		r.fields = search.FieldsOf(fields)
+	}
+
+	r.mention(fields)
+
 	switch {
 	case r.expand != nil:
-		r.seen = map[urn.ID]bool{}
+		r.seen = map[urn.ID][]string{}
 	case r.includedFields != nil:
 		return nil, fault.Invalid("/expand_fields", "applies to included objects; add expand, or use fields")
 	}
+
 	if r.referrers != nil {
 		return r, requireList(v)
 	}
+
 	return r, nil
+}
+
+// mention notes the paths of the parameters.
+func (r *relations) mention(fields []search.Path) {
+	for _, path := range fields {
+		r.mentions = append(r.mentions, search.Mention{Parameter: "fields", Route: search.Route{path}})
+	}
+
+	for _, route := range r.expand {
+		m := search.Mention{Parameter: "expand", Route: route}
+		if !route.HasSteps() { // a column, such as data.album->data.title, ends in any field
+			m.Role = search.Followed
+		}
+
+		r.mentions = append(r.mentions, m)
+	}
+
+	for _, referrer := range r.referrers {
+		r.mentions = append(r.mentions, referrer.Mention("referrers"))
+	}
 }
 
 // add includes the objects that an item refers to, and reduces its data to the fields. If these objects exceed a limit, it includes none of
@@ -98,59 +122,105 @@ func (r *relations) add(item *Object, first bool) bool {
 // isFull reports whether the answer can take no further item.
 func (r *relations) isFull() bool { return r.exceeded || len(r.seen) > maxLookups }
 
-// include adds the objects that an item refers to, and returns false at the first one that does not fit.
+// include adds the objects that an item refers to, and the targets of further steps. It returns false at the first
+// one that does not fit.
 func (r *relations) include(item *Object) bool {
-	data := item.Data
-	if len(item.Redacted) > 0 { // a replacement can look like an ID
-		data = r.v.Mask(item.ID).Omit(data)
-	}
+	pending := r.referencesOf(item, r.v, r.expand...)
 
-	for _, text := range search.TextsAt(data, withAliases(r.v.Now, item.Type, r.expand...)) {
-		id := urn.ID(text)
-		if r.seen[id] || !urn.IsValid(id, urn.PrefixObject) {
-			continue
+	for i := 0; i < len(pending); i++ {
+		o, fits := r.includeTarget(pending[i])
+		if !fits {
+			return false
 		}
-		r.seen[id] = true
-		o, ok := r.get(r.byID, id)
-		if !ok && r.newest != nil && !r.v.Decide("read", op.Read, op.Object(id)).Allowed {
-			o, ok = r.get(r.newest, id)
-		}
-		if !ok {
+
+		if o == nil || pending[i].rest == nil {
 			continue
 		}
 
-		o.Data = r.includedFields.Keep(o.Data)
-		size := len(id) + len(`"":,`) + len(o.AppendJSON(nil))
-		if len(r.included) == maxIncluded || r.bytes+size > maxIncludedBytes {
+		if len(pending) > maxPending {
 			r.exceeded = true
 			return false
 		}
-		r.included, r.bytes = append(r.included, o), r.bytes+size
+
+		pending = append(pending, r.referencesOf(o, r.byID, pending[i].rest)...)
 	}
+
 	return true
 }
 
-// get returns an object if object.get would return it.
-func (r *relations) get(v *op.View, id urn.ID) (Object, bool) {
-	h, ok := findIncluded(v, id, false)
-	if !ok || !r.keyReaches(h) || !v.Decide("read", op.Read, op.Object(id)).Allowed {
-		return Object{}, false
-	}
-	if _, erased := state.ErasedWith(v.Now, id); erased && v.Past() {
-		return Object{}, false
-	}
-	x := current(v, h)
-	o := queried(v, h, x)
-	return o, x.whyAbsent(v, o.Data) == nil
+// reference is an ID that expand has found, with the rest of its route; nil at the end.
+type reference struct {
+	id   urn.ID
+	rest search.Route
 }
 
-// keyReaches reports whether the permission scopes of the caller let it have an object. Without object.get, it has only those that a list
-// can return: no file, and no object of another environment.
-func (r *relations) keyReaches(h *Header) bool {
-	if r.v.Caller.PermitsQuery("object", "get") {
-		return true
+// referencesOf returns the IDs at the first paths of some routes, path by path.
+func (r *relations) referencesOf(from *Object, v *op.View, routes ...search.Route) (all []reference) {
+	data := from.Data
+	if len(from.Redacted) > 0 { // a replacement can look like an ID
+		data = v.Mask(from.ID).Omit(data)
 	}
-	return !h.IsFile() && (h.HomeID == "" || h.HomeID == HomeOf(cmp.Or(r.list.EnvironmentID, r.v.Branch())))
+
+	for _, route := range routes {
+		var rest search.Route
+		if route.HasSteps() && route[1].InData() {
+			rest = route[1:]
+		}
+
+		for _, text := range search.TextsAt(data, withAliases(r.v.Now, from.Type, route[0])) {
+			if urn.IsValid(urn.ID(text), urn.PrefixObject) {
+				all = append(all, reference{urn.ID(text), rest})
+			}
+		}
+	}
+
+	return all
+}
+
+// includeTarget adds the target of a reference. It returns the whole object, or nil if the caller does not get it,
+// or if the same rest was followed from it before.
+func (r *relations) includeTarget(ref reference) (_ *Object, fits bool) {
+	rest := ref.rest.String()
+	followed, seen := r.seen[ref.id]
+	if seen && (rest == "" || slices.Contains(followed, rest)) {
+		return nil, true
+	}
+
+	r.seen[ref.id] = append(followed, rest)
+	whole, ok := r.get(ref.id)
+	if !ok {
+		return nil, true
+	}
+
+	if seen {
+		return &whole, true
+	}
+
+	o := whole
+	o.Data = r.includedFields.Keep(o.Data)
+	size := len(ref.id) + len(`"":,`) + len(o.AppendJSON(nil))
+	if len(r.included) == maxIncluded || r.bytes+size > maxIncludedBytes {
+		r.exceeded = true
+		return nil, false
+	}
+
+	r.included = append(r.included, o)
+	r.bytes += size
+
+	return &whole, true
+}
+
+// get returns an object if object.get would return it.
+func (r *relations) get(id urn.ID) (Object, bool) {
+	t, ok := r.find(id)
+	if !ok {
+		return Object{}, false
+	}
+
+	x := current(t.v, t.Header)
+	o := queried(t.v, t.Header, x)
+
+	return o, x.whyAbsent(t.v, o.Data) == nil
 }
 
 // finish sets the referrers of the items and of the included objects, and records the reads of the latter. It returns them, or nil

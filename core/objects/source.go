@@ -150,6 +150,18 @@ type Cache interface {
 	Tables(v *op.View, sources []Source, needs *search.Needs) (tables []*search.Table, done func(), err error)
 	// OfferedTables is Tables for offered sources. It waits only briefly, and returns nil for those that are still being loaded.
 	OfferedTables(v *op.View, sources []Source, needs *search.Needs) ([]*search.Table, error)
+	// ReadyTables is Tables without waiting, so it can be called during a run. It returns nil for the sources that it
+	// goes on to load.
+	ReadyTables(v *op.View, sources []Source, needs *search.Needs) []*search.Table
+	// Has reports whether an earlier query has brought a source into the cache.
+	Has(source *Source) bool
+}
+
+// cacheOf returns the cache of the node, if it has one.
+func cacheOf(v *op.View) (Cache, bool) {
+	cache, ok := v.Services[op.ServiceOf[Cache]()].(Cache)
+
+	return cache, ok
 }
 
 // OffersOf returns the name under which the cache counts the memory and the loads for the offers to a principal.

@@ -2,6 +2,7 @@ package objects
 
 import (
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects/search"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rename"
 	"github.com/weir-store/weir/core/state"
@@ -51,6 +52,8 @@ type Wiring struct {
 	Inherits func(v state.View, typ string) bool
 	// ThroughWarning returns the warning for a list with through, of a type or of all; empty if it needs none.
 	ThroughWarning func(v state.View, typ string) string
+	// ExamineQuery compares the paths of a list with the contracts. compared is false if the caller may read none.
+	ExamineQuery func(v *op.View, in *ListInput, mentions []search.Mention) (_ []op.GuardFinding, compared bool)
 	// OrgOfKey returns the organization whose imports a key seals.
 	OrgOfKey func(v state.View, ref string) urn.ID
 }

@@ -115,10 +115,11 @@ func withAllData(o *Operation, v *View, in any) (*View, error) {
 	return &all, nil
 }
 
-// AllDataLister is implemented by the items of the lists that take all_data. Only their Page has the member denied.
+// AllDataLister is implemented by the items of the lists that take all_data. Only their Page has the members denied and
+// findings.
 type AllDataLister interface{ ListsAllData() }
 
-// isNeverDenied reports whether a field is Page.Denied in a list without all_data.
-func isNeverDenied(page reflect.Type, f *reflect.StructField) bool {
-	return f.Tag.Get("op") == "denied" && !page.Field(0).Type.Elem().Implements(reflect.TypeFor[AllDataLister]())
+// isOnlyForData reports whether a field is one of these members in another list.
+func isOnlyForData(page reflect.Type, f *reflect.StructField) bool {
+	return f.Tag.Get("op") == "ofdata" && !page.Field(0).Type.Elem().Implements(reflect.TypeFor[AllDataLister]())
 }

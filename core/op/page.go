@@ -37,7 +37,9 @@ type Page[T any] struct {
 	OffersOmitted bool   `json:"offers_omitted,omitempty" doc:"true if items that are only offered to you, or to an agent's user, were left out"`
 	Warning       string `json:"warning,omitempty" doc:"a likely mistake in the filter, with its fix"`
 	// Denied exists only for items that implement AllDataLister.
-	Denied uint64 `json:"denied,omitempty" op:"denied" doc:"with all_data: the number of objects that this page leaves out, because a rule denies you to read them"`
+	Denied uint64 `json:"denied,omitempty" op:"ofdata" doc:"with all_data: the number of objects that this page leaves out, because a rule denies you to read them"`
+	// Findings exists for the same items. It is a pointer, so that programs can compare pages.
+	Findings *[]GuardFinding `json:"findings,omitempty" op:"ofdata" doc:"why the query cannot mean what it says; absent if there is no reason"`
 }
 
 // Counted returns the page with the length of the whole list.
@@ -60,7 +62,10 @@ func (p Page[T]) appenders(whole any) (items []JSONAppender, rest Page[Nothing])
 			items = append(items, any(&p.Items[i]).(JSONAppender))
 		}
 	}
-	return items, Page[Nothing]{[]Nothing{}, nil, p.NextCursor, p.HasMore, p.Total, p.OffersOmitted, p.Warning, p.Denied}
+
+	return items, Page[Nothing]{
+		[]Nothing{}, nil, p.NextCursor, p.HasMore, p.Total, p.OffersOmitted, p.Warning, p.Denied, p.Findings,
+	}
 }
 
 // marshalPage encodes a page whose items encode themselves.

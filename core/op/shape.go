@@ -319,7 +319,7 @@ func fieldsOf(t reflect.Type, index []int) []*Field {
 		}
 
 		shape := memberShape(&f, index != nil)
-		if shape == nil || isNeverDenied(t, &f) {
+		if shape == nil || isOnlyForData(t, &f) {
 			continue
 		}
 
@@ -352,7 +352,7 @@ var flagOptions = map[string]func(*Field){
 	"perpage":  func(f *Field) { f.PerPage = true },
 	"takesid":  func(f *Field) { f.TakesID = true },
 	"included": func(*Field) {}, // see memberShape
-	"denied":   func(*Field) {}, // see isNeverDenied
+	"ofdata":   func(*Field) {}, // see isOnlyForData
 
 	"words":      func(f *Field) { f.Hints.Words = true },
 	"past":       func(f *Field) { f.Hints.Past = true },

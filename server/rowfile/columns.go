@@ -2,7 +2,6 @@ package rowfile
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -21,15 +20,10 @@ const maxRendered = 256
 
 // column is a column of a rendered file.
 type column struct {
-	path search.Path
-	// target is a path in the object that the value at path refers to; nil for a value of the object itself.
-	target search.Path
+	route search.Route
 	// name is the path at which an import of the file stores the value.
 	name []string
 }
-
-// arrow finds the first arrow that is not in backquotes.
-var arrow = regexp.MustCompile("(?s)^((?:`[^`]*`|[^`])*?)->(.*)$")
 
 // parseColumns parses the member columns. It omits repetitions, which an import would refuse.
 func parseColumns(list string) ([]column, error) {
@@ -37,63 +31,63 @@ func parseColumns(list string) ([]column, error) {
 	if len(texts) > maxRendered {
 		return nil, fault.Invalid("/columns", "must have at most 256 paths")
 	}
+
 	var columns []column
 	var properties []string
 	for _, text := range texts {
-		c, f := parseColumn(text)
+		route, f := search.ParseRoute(text, "/columns")
 		if f != nil {
 			return nil, f
 		}
-		if slices.ContainsFunc(columns, c.equals) {
+
+		if slices.ContainsFunc(columns, func(c column) bool { return c.route.Equal(route) }) {
 			continue
 		}
-		columns = append(columns, c)
-		if !c.path.InData() {
-			properties = append(properties, c.path[0])
+
+		columns = append(columns, column{route: route})
+		if !route[0].InData() {
+			properties = append(properties, route[0][0])
 		}
 	}
+
 	for i := range columns {
-		c := &columns[i]
-		c.name = datafile.ExportedPath(c.path, properties)
-		if c.target != nil { // a nested name would conflict with the column of the reference
-			c.name = []string{strings.Join(c.name, " ") + "->" + strings.Join(datafile.ExportedPath(c.target, nil), " ")}
-		}
+		columns[i].name = nameOf(columns[i].route, properties)
 	}
+
 	return columns, nil
 }
 
-func parseColumn(text string) (c column, f *fault.Fault) {
-	if parts := arrow.FindStringSubmatch(text); parts != nil {
-		if c.target, f = search.ParsePath(parts[2], "/columns"); f != nil {
-			return c, f
-		}
-		text = parts[1]
+// nameOf returns column.name. properties are those that have a column.
+func nameOf(route search.Route, properties []string) []string {
+	name := datafile.ExportedPath(route[0], properties)
+	for _, path := range route[1:] { // a nested name would conflict with the column of the reference
+		name = []string{strings.Join(name, " ") + "->" + strings.Join(datafile.ExportedPath(path, nil), " ")}
 	}
-	c.path, f = search.ParsePath(text, "/columns")
-	return c, f
-}
 
-func (c column) equals(other column) bool {
-	return slices.Equal(c.path, other.path) && slices.Equal(c.target, other.target)
+	return name
 }
 
 // expansion returns the member expand of a list that includes the targets of all columns.
 func expansion(columns []column) string {
-	var paths []string
+	var routes []string
 	for _, c := range columns {
-		if c.target != nil && !slices.Contains(paths, c.path.String()) {
-			paths = append(paths, c.path.String())
+		references := c.route[:len(c.route)-1].String()
+		if references != "" && !slices.Contains(routes, references) {
+			routes = append(routes, references)
 		}
 	}
-	return strings.Join(paths, ",")
+
+	return strings.Join(routes, ",")
 }
 
-// targetMembers returns the top-level members of the data in which the targets of the columns begin.
+// targetMembers returns the top-level members of the data in which the steps of the columns begin.
 func targetMembers(columns []column) search.Fields {
 	var paths []search.Path
 	for _, c := range columns {
-		if c.target != nil && c.target.InData() {
-			paths = append(paths, c.target[:2])
+		for _, path := range c.route[1:] {
+			if path.InData() {
+				paths = append(paths, path[:2])
+			}
 		}
 	}
 
@@ -152,33 +146,50 @@ func (o listed) hides(path search.Path) bool {
 // targets are the objects that a page includes.
 type targets map[urn.ID]listed
 
-// cell returns the value of a column, and reports whether some of it is hidden.
-func (t targets) cell(o listed, c column) (_ canon.Value, hidden bool) {
-	value := o.value(c.path)
-	if c.target != nil {
-		value, hidden = t.follow(value, c.target)
+// cell returns the value at a route, and reports whether some of it is hidden. A step from a list gives a list.
+func (t targets) cell(o listed, route search.Route) (_ canon.Value, hidden bool) {
+	value := o.value(route[0])
+	hidden = o.hides(route[0])
+
+	for i, path := range route[1:] {
+		var hides bool
+		value, hides = t.follow(value, path, i < len(route)-2)
+		hidden = hidden || hides
 	}
-	return value, hidden || o.hides(c.path)
+
+	return value, hidden
 }
 
-// follow returns the value in the target of a reference, or the list of them for a list. It is null for an unreadable target. A target
-// that a list repeats is left out, or the cell could be thousands of times larger than the page.
-func (t targets) follow(reference canon.Value, path search.Path) (_ canon.Value, hidden bool) {
+// follow returns the value in the target of a reference, or the list of them for a list. It is null for an unreadable
+// target. A target that a list repeats is left out, or the cell could be thousands of times larger than the page. With
+// flatten, lists in the targets become parts of one list, for a further step.
+func (t targets) follow(reference canon.Value, path search.Path, flatten bool) (_ canon.Value, hidden bool) {
 	if reference.Kind != canon.Array {
 		target, ok := t[urn.ID(reference.Text)]
 		if !ok {
 			return canon.Value{}, false
 		}
+
 		return target.value(path), target.hides(path)
 	}
-	list, seen := canon.Value{Kind: canon.Array}, map[string]bool{}
+
+	list := canon.Value{Kind: canon.Array}
+	seen := map[string]bool{}
 	for _, e := range reference.Elems {
 		if e.Kind != canon.String || seen[e.Text] {
 			continue
 		}
+
 		seen[e.Text] = true
-		value, hides := t.follow(e, path)
-		list.Elems, hidden = append(list.Elems, value), hidden || hides
+		value, hides := t.follow(e, path, flatten)
+		hidden = hidden || hides
+
+		if flatten && value.Kind == canon.Array {
+			list.Elems = append(list.Elems, value.Elems...)
+		} else {
+			list.Elems = append(list.Elems, value)
+		}
 	}
+
 	return list, hidden
 }

@@ -90,6 +90,8 @@ func (r *renderer) run(ctx context.Context, call *op.Call, limit int) (page obje
 		AllData: in.AllData,
 		Paging:  op.Paging{Limit: limit, Cursor: r.from.cursor},
 		Related: objects.Related{Expand: expansion(r.columns)},
+
+		QueryOptions: in.QueryOptions,
 	})
 	if err != nil {
 		return page, 0, err

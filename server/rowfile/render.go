@@ -88,6 +88,8 @@ func (r *renderer) page(ctx context.Context, limit int) (op.Page[portable.FilePa
 	page := op.NewPage([]portable.FilePart{part}, next)
 	page.Total, page.OffersOmitted, page.Warning = list.Total, list.OffersOmitted, list.Warning
 	page.Denied = list.Denied
+	page.Findings = list.Findings
+
 	return page, err
 }
 
@@ -184,7 +186,7 @@ func (r *renderer) row(object *objects.Object, included targets, written int) (x
 
 	var encoded []byte
 	for _, c := range r.columns {
-		cell, hidden := included.cell(o, c)
+		cell, hidden := included.cell(o, c.route)
 		encoded = cell.Append(encoded[:0])
 
 		x.cells = append(x.cells, cell)

@@ -42,6 +42,8 @@ type history struct {
 	foundPublicly int
 	// related counts the included objects and the referrers in them.
 	related int
+	// stepped counts the values that steps have found.
+	stepped int
 	// redacts makes the rules hide members instead of objects.
 	redacts bool
 }
@@ -293,11 +295,17 @@ func TestQueriesEqualTheirDefinition(t *testing.T) {
 				}
 				if step%4 == 3 {
 					h.compareRelations()
+					h.compareSteps()
 				}
 				if used := h.Search.Stats().Bytes; used > h.Search.Limit {
 					t.Fatalf("the cache has %d bytes", used)
 				}
 			}
+
+			if h.stepped == 0 {
+				t.Error("no step has found a value, want some")
+			}
+
 			if h.found < 100 || h.related == 0 || h.foundPublicly == 0 {
 				t.Errorf("the queries found only %d objects, %d related ones and %d public ones", h.found, h.related, h.foundPublicly)
 			}

@@ -276,6 +276,8 @@ func (p *presentation) compareList(in input, all []item) {
 		}
 		n := min(limit, len(rest))
 		want := op.Page[objects.Object]{NextCursor: got.NextCursor, HasMore: got.HasMore || n < len(rest), Warning: got.Warning}
+		want.Findings = got.Findings
+
 		want.Items, want.Included = p.page(rest[:n])
 		if p.call.Count {
 			want.Total = new(int64(len(all)))

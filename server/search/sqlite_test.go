@@ -16,6 +16,7 @@ import (
 
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/tests/skip"
 )
 
@@ -105,15 +106,17 @@ func sqlCondition(r *rand.Rand, subqueries bool) sqlExpression {
 // sqlComparison collects statements for SQLite, each with the rows that Weir has returned.
 type sqlComparison struct {
 	*store
-	r      *rand.Rand
-	script strings.Builder
-	asked  []input
-	rows   []any
+	program string
+	r       *rand.Rand
+	script  strings.Builder
+	asked   []input
+	rows    []any
 }
 
-func (c *sqlComparison) createTable(typ string, rows int) {
+// createTable creates some objects, and returns their IDs. Most of them refer to one of some targets at data.ref.
+func (c *sqlComparison) createTable(typ string, rows int, targets ...urn.ID) (ids []urn.ID) {
 	var items []input
-	fmt.Fprintf(&c.script, "CREATE TABLE %s (id, data", typ)
+	fmt.Fprintf(&c.script, "CREATE TABLE %s (id PRIMARY KEY, data, ref AS (json_extract(data, '$.ref'))", typ)
 	for _, column := range sqlColumns {
 		fmt.Fprintf(&c.script, ", %[1]s AS (json_extract(data, '$.%[1]s'))", column.name)
 	}
@@ -129,12 +132,20 @@ func (c *sqlComparison) createTable(typ string, rows int) {
 				data[column.name] = column.value(c.r)
 			}
 		}
+
+		if len(targets) > 0 && c.r.IntN(8) > 0 {
+			data["ref"] = pick(c.r, targets...)
+		}
+
 		items = append(items, input{"type": typ, "data": data})
 	}
 	c.must(ann, "object.create_many", input{"items": items})
 	for _, o := range c.list(input{"type": typ}) {
 		fmt.Fprintf(&c.script, "INSERT INTO %s VALUES ('%s', %s);\n", typ, o.ID, sqlLiteral("data", string(o.Data)).sqlite)
+		ids = append(ids, o.ID)
 	}
+
+	return ids
 }
 
 func (c *sqlComparison) list(in input) []objects.Object {
@@ -197,8 +208,7 @@ func (c *sqlComparison) compareCount(filter sqlExpression) {
 
 func TestQueriesEqualSQLite(t *testing.T) {
 	t.Parallel()
-	sqlite := exec.CommandContext(t.Context(), skip.Without(t, "sqlite3"), "-bail", "-init", os.DevNull, ":memory:")
-	c := &sqlComparison{store: newStore(t, 1), r: rand.New(rand.NewPCG(1, 2))}
+	c := newSQLComparison(t)
 	c.createTable("invoice", 150)
 	c.createTable("customer", 12)
 	for range 150 {
@@ -206,6 +216,18 @@ func TestQueriesEqualSQLite(t *testing.T) {
 		c.compareList(filter)
 		c.compareCount(filter)
 	}
+
+	c.finish()
+}
+
+func newSQLComparison(t *testing.T) *sqlComparison {
+	return &sqlComparison{program: skip.Without(t, "sqlite3"), store: newStore(t, 1), r: rand.New(rand.NewPCG(1, 2))}
+}
+
+// finish runs the statements, and compares their rows with the answers of Weir.
+func (c *sqlComparison) finish() {
+	t := c.t
+	sqlite := exec.CommandContext(t.Context(), c.program, "-bail", "-init", os.DevNull, ":memory:")
 
 	var problems bytes.Buffer
 	sqlite.Env = append(os.Environ(), "TZ=CET-1CEST,M3.5.0,M10.5.0/3") // the rules of Europe/Berlin

@@ -63,12 +63,37 @@ func (c *Cache) OfferedTables(v *op.View, sources []objects.Source, needs *searc
 	if err != nil && !isStillLoading(err) {
 		return nil, err
 	}
+
+	return validAt(v, tables), nil // a stranger could cause op.ErrNewerState in each attempt
+}
+
+// ReadyTables implements objects.Cache. After an error, the query reads the objects itself, and meets any damage there.
+func (c *Cache) ReadyTables(v *op.View, sources []objects.Source, needs *search.Needs) []*search.Table {
+	tables, err := c.await(v, loadsFor(v), newRequest(sources, needs), func(*background) time.Duration { return 0 })
+	if err != nil && !isStillLoading(err) {
+		return make([]*search.Table, len(sources))
+	}
+
+	return validAt(v, tables)
+}
+
+// validAt replaces the tables by nil that cannot answer for the state of a view.
+func validAt(v *op.View, tables []*search.Table) []*search.Table {
 	for i, t := range tables {
-		if t != nil && t.Oldest() > v.Now.Revision() { // a stranger could cause op.ErrNewerState in each attempt
+		if t != nil && t.Oldest() > v.Now.Revision() {
 			tables[i] = nil
 		}
 	}
-	return tables, nil
+
+	return tables
+}
+
+// Has implements objects.Cache.
+func (c *Cache) Has(source *objects.Source) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	return c.shards[string(source.Prefix)] != nil
 }
 
 // await returns the tables of a request. If they are still being loaded after a time, it returns that error with those that are ready.

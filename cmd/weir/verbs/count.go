@@ -15,6 +15,9 @@ import (
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
+	"github.com/weir-store/weir/core/slicesx"
+	"github.com/weir-store/weir/internal/datafile"
 )
 
 // printCounts prints a count with a column for each sum or other measure, and warns if the count is not the whole answer.
@@ -27,7 +30,8 @@ func (v *verb) printCounts() {
 		if err := v.showCount(c, reply, &counted); err != nil {
 			return err
 		}
-		printWarning(c, counted.Warning)
+
+		printWarning(c, OwnWarning(counted.Warning, optional.Or(counted.Findings, nil)))
 		if !counted.Complete {
 			printWarning(c, "the count stopped early, so its results may be too low; narrow it with --type, --scope-id, --owned-only or --filter")
 		}
@@ -50,21 +54,55 @@ func (v *verb) showCount(c *cobra.Command, reply op.JSON, counted *objects.Count
 			total = append(total, countCell{"groups", groupRows(c, *counted.Groups)})
 		}
 		return output.Print(w, format, total)
-	case format == output.CSV && counted.Groups != nil && counted.Measures != objects.Measures{}: // existing scripts expect one row without measures
-		return output.Print(w, format, groupRows(c, *counted.Groups), "value", "count")
+	case format == output.CSV && counted.Groups != nil && !isReleasedCount(c, counted):
+		return output.Print(w, format, groupRows(c, *counted.Groups), append(valueColumns(c), "count")...)
 	}
+
 	return v.layout.Show(w, format, reply)
 }
 
-// groupRows returns the rows of a table of groups. It sorts days, months and years by time.
+// isReleasedCount reports whether scripts expect the CSV of a count with groups as one row.
+func isReleasedCount(c *cobra.Command, counted *objects.Counted) bool {
+	return counted.Measures == objects.Measures{} && len(valueColumns(c)) == 1 && !c.Flags().Changed("order")
+}
+
+// groupKeys returns the entries of group_by.
+func groupKeys(c *cobra.Command) []string {
+	return datafile.SplitPaths(c.Flags().Lookup("group-by").Value.String())
+}
+
+// valueColumns returns the names of the columns for the value of a group: the entries of group_by, if there are two.
+func valueColumns(c *cobra.Command) []string {
+	if keys := groupKeys(c); len(keys) > 1 {
+		return slicesx.Map(keys, strings.TrimSpace)
+	}
+
+	return []string{"value"}
+}
+
+// groupRows returns the rows of a table of groups. Without an order, it sorts days, months and years by time.
 func groupRows(c *cobra.Command, groups []objects.Group) []countRow {
-	if strings.HasSuffix(c.Flags().Lookup("group-by").Value.String(), ")") {
+	keys := groupKeys(c)
+	if len(keys) > 0 && strings.HasSuffix(keys[0], ")") && !c.Flags().Changed("order") {
 		slices.SortFunc(groups, func(a, b objects.Group) int { return bytes.Compare(a.Value, b.Value) })
 	}
+
+	names := valueColumns(c)
 	rows := make([]countRow, len(groups))
 	for i, g := range groups {
-		rows[i] = append(countRow{{"value", g.Value}, {"count", g.Count}}, measureCells(g.Measures)...)
+		values := []op.Value{g.Value}
+		if len(names) > 1 {
+			pair, _ := canon.Parse(g.Value) // the store has written it
+			values = slicesx.Map(pair.Elems, func(v canon.Value) op.Value { return v.Append(nil) })
+		}
+
+		for k, value := range values[:min(len(values), len(names))] {
+			rows[i] = append(rows[i], countCell{names[k], value})
+		}
+
+		rows[i] = slices.Concat(rows[i], countRow{{"count", g.Count}}, measureCells(g.Measures))
 	}
+
 	return rows
 }
 

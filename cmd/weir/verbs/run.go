@@ -2,6 +2,7 @@ package verbs
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/hex"
@@ -208,6 +209,7 @@ type page struct {
 	HasMore       bool                       `json:"has_more"`
 	OffersOmitted bool                       `json:"offers_omitted,omitempty"`
 	Warning       string                     `json:"warning,omitempty"`
+	Findings      []op.GuardFinding          `json:"findings,omitempty"`
 	// denied is set by allPages. A rollback has a list under this name.
 	denied uint64
 }
@@ -231,7 +233,7 @@ func omitsOffers(reply *op.Reply) bool {
 func warnOfPage(c *cobra.Command, reply *op.Reply) {
 	var p page
 	if bytes.Contains(reply.Output, []byte(`"warning"`)) && json.Unmarshal(reply.Output, &p) == nil {
-		printWarning(c, p.Warning)
+		printWarning(c, OwnWarning(p.Warning, p.Findings))
 	}
 }
 
@@ -321,10 +323,17 @@ func (v *verb) pages(ctx context.Context, c *cobra.Command, runner op.Runner, ca
 		out["denied"] = whole.denied
 		whole.Warning = objects.DeniedWarning(whole.denied)
 	}
+
+	if whole.Findings != nil {
+		out["findings"] = whole.Findings
+		WarnOf(c, &whole.Findings)
+	}
+
 	if whole.Warning != "" {
 		out["warning"] = whole.Warning
-		printWarning(c, whole.Warning)
+		printWarning(c, OwnWarning(whole.Warning, whole.Findings))
 	}
+
 	if whole.OffersOmitted {
 		out["offers_omitted"] = true
 		c.PrintErrln(offersOmitted)
@@ -352,7 +361,9 @@ func allPages(ctx context.Context, runner op.Runner, call *op.Call) (*page, erro
 		} else {
 			maps.Copy(whole.Included, p.Included)
 		}
-		whole.Warning = p.Warning
+
+		whole.Warning = cmp.Or(p.Warning, whole.Warning)
+		whole.Findings = mergeFindings(whole.Findings, p.Findings)
 		denied, _ := strconv.ParseUint(string(canon.Peek(reply.Output, "denied")), 10, 64) // 0 if it is absent
 		whole.denied += denied
 

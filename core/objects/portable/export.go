@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/audit"
+	"github.com/weir-store/weir/core/calendar"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
@@ -27,6 +28,7 @@ type ExportInput struct {
 	AllData   bool   `json:"all_data,omitempty" op:"query" doc:"export the objects of all owners, of one type; requires the permission data.read"`
 	objects.Where
 	op.Paging
+	objects.QueryOptions
 }
 
 // ids returns the IDs of the input in order.
@@ -67,13 +69,14 @@ func (ExportedVersion) ListsAllData() {}
 // Export returns the objects that the caller can read, as of one revision.
 var Export = op.NewQuery(objects.Ops, op.Spec[ExportInput, op.Page[ExportedVersion]]{
 	Name:    "export",
-	Schema:  5,
+	Schema:  6,
 	Summary: "List versions of the objects that you can see, as of one revision.",
 	Doc: "The versions are in order of ID and number. All pages have the data of the first page's revision, but the rights of the moment: " +
 		"an object that you can no longer read is left out. To write a file, use weir export.",
 	Route:   "GET /v1/objects/export",
 	Access:  op.Anyone("list"),
 	Faults:  []fault.Code{fault.ValidationFailed, fault.InvalidCursor, fault.LimitExceeded, fault.NotFound, fault.DependencyUnavailable},
+	Needs:   []op.Service{op.ServiceOf[calendar.Calendar]()},
 	Example: ExportInput{Type: "note", Versions: true},
 	Result: op.NewPage([]ExportedVersion{{
 		ID: sample.Object, Type: "note", OwnerID: "alice", Lifecycle: objects.Active, Version: 1, CreatedAt: sample.Time, CreatedBy: "alice",
@@ -127,36 +130,22 @@ func parsePosition(cursor string) (p position, ok bool) {
 const pageBytes = 1 << 20
 
 func exportPage(v *op.View, in *ExportInput, at position) (op.Page[ExportedVersion], error) {
-	if in.AllData {
-		return exportAllPage(v, in, at)
-	}
-
-	headers, last, err := in.selected(v, at.after)
+	found, err := in.selected(v, at.after)
 	if err != nil {
 		return op.Page[ExportedVersion]{}, err
 	}
 
-	return in.page(v, at, headers, last), nil
-}
-
-// exportAllPage is exportPage for an input with all_data.
-func exportAllPage(v *op.View, in *ExportInput, at position) (op.Page[ExportedVersion], error) {
-	headers, walked, err := objects.MatchingAll(v, *in.list(), at.after, in.Size(), in.ids()...)
-	if err != nil {
-		return op.Page[ExportedVersion]{}, err
-	}
-
-	page := in.page(v, at, headers, walked.Next)
+	page := in.page(v, at, found.Headers, found.Next)
 	if next, _ := parsePosition(string(page.NextCursor)); next.after != "" || !page.HasMore {
-		page.Denied = walked.DeniedUpTo(next.after)
+		page.Denied = found.DeniedUpTo(next.after)
 	}
 
 	page.Warning = objects.DeniedWarning(page.Denied)
 
-	return page, nil
+	return objects.WithExamination(page, found.Examination), nil
 }
 
-// page returns the versions of some objects from a position on. last is as in selected.
+// page returns the versions of some objects from a position on. The export continues after last, if set.
 func (in *ExportInput) page(v *op.View, at position, headers []*objects.Header, last urn.ID) op.Page[ExportedVersion] {
 	var items []ExportedVersion
 	defer func() { RecordReads(v, items) }()
@@ -193,13 +182,14 @@ func (in *ExportInput) page(v *op.View, at position, headers []*objects.Header, 
 func (in *ExportInput) list() *objects.ListInput {
 	return &objects.ListInput{
 		Type: in.Type, OwnedOnly: in.OwnedOnly, Include: in.Include, Where: in.Where, AllData: in.AllData,
+		QueryOptions: in.QueryOptions,
 	}
 }
 
-// selected returns the next objects of the export, and the ID after which it continues; empty at its end.
-func (in *ExportInput) selected(v *op.View, after urn.ID) (headers []*objects.Header, last urn.ID, _ error) {
+// selected returns the next objects of the export.
+func (in *ExportInput) selected(v *op.View, after urn.ID) (found objects.Matched, _ error) {
 	list := in.list()
-	if !in.Indexed() || in.IDs != "" {
+	if in.AllData || !in.Indexed() || in.IDs != "" {
 		return objects.Matching(v, *list, after, in.Size(), in.ids()...)
 	}
 
@@ -208,19 +198,22 @@ func (in *ExportInput) selected(v *op.View, after urn.ID) (headers []*objects.He
 	g.After = after
 	walk := v.Authorizer.Visible(v.Now, g)
 	defer walk.Close()
+
 	for walk.Next() {
 		if h, ok := objects.FindInBranch(v, walk.ID()); ok && (in.Include != "" || h.Lifecycle != objects.Tombstoned) {
-			headers = append(headers, h)
-			if len(headers) == in.Size() {
-				return headers, h.ID, nil
+			found.Headers = append(found.Headers, h)
+			if len(found.Headers) == in.Size() {
+				found.Next = h.ID
+				return found, nil
 			}
 		}
 	}
 
 	if walk.More() {
-		last = walk.Last()
+		found.Next = walk.Last()
 	}
-	return headers, last, nil
+
+	return found, nil
 }
 
 // Exported returns a version with the content that the caller may see. The caller must have the right to read the object.

@@ -24,6 +24,7 @@ type RenderInput struct {
 	UpdatedBefore state.Time `json:"updated_before,omitzero" op:"query" doc:"only objects whose newest version was written before this time"`
 	objects.Where
 	op.Paging
+	objects.QueryOptions
 }
 
 // FilePart is a piece of a file.
@@ -39,7 +40,7 @@ func (FilePart) ListsAllData() {}
 // Render writes the pages of objects.List as a file, for clients that do not have the code of weir export.
 var Render = op.NewComposite(Ops, op.Spec[RenderInput, op.Page[FilePart]]{
 	Name:    "render",
-	Schema:  3,
+	Schema:  4,
 	Summary: "List objects as the parts of a CSV or JSON file, as of one revision.",
 	Doc: "Each page has one part, and the texts of all pages in their order are the file. CSV has the form of weir export --fields. " +
 		"The node calls object.list with your credential, so a key needs that permission scope too. " +

@@ -36,6 +36,8 @@ type column struct {
 	gaps int
 	// lists reports that a row has a list.
 	lists bool
+	// spellings are the ways in which the rows write dates and times.
+	spellings spellings
 	// spare reports that the column was loaded before any query needed it.
 	spare bool
 	// top is columnKey.top.
@@ -116,19 +118,23 @@ func (b *columnBuilder) build() *column {
 		positions[number] = uint32(len(c.values))
 		c.values = append(binary.BigEndian.AppendUint16(c.values, uint16(len(v))), v...) // v has at most maxCell bytes
 		c.lists = c.lists || v.tag() == tagList || v.tag() == tagCut && v[1:].tag() == tagList
+		c.spellings |= v.spellings()
 		gaps = gaps || bytes.Equal(v, gapCell)
 	}
+
 	if len(positions) > 1 {
 		c.cells = make([]uint32, len(b.numbers))
 		for row, number := range b.numbers {
 			c.cells[row] = positions[number]
 		}
 	}
+
 	for row := 0; gaps && row < len(b.numbers); row++ {
 		if c.isGap(row) {
 			c.gaps++
 		}
 	}
+
 	return c
 }
 

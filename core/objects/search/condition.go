@@ -16,6 +16,8 @@ const (
 	or
 	in
 	like
+	// between has the lower and the upper bound as its values.
+	between
 )
 
 // condition is a filter or a part of it. The zero value holds for all objects.
@@ -24,12 +26,14 @@ type condition struct {
 	negated bool
 	// hasSubquery is set for an IN whose values come from a subquery.
 	hasSubquery bool
-	// comparesPaths is set in a Predicate for a comparison of path with other, which has no values.
+	// comparesPaths is set for a comparison of path with other, which has no values.
 	comparesPaths bool
 	operands      []condition
 	// path and other are indexes of Query.paths.
 	path, other int
 	values      []Value
+	// checks watch the literals that look like times.
+	checks []*textCheck
 }
 
 // verdict is the result of a condition. It is unknown if it depends on the rest of a value that was cut.
@@ -55,9 +59,23 @@ type cells struct {
 	values  []Value
 	meter   meter
 	folder  caseFolder
+	// derived and steps belong to the query.
+	derived []*derivation
+	steps   *stepper
+	// areOptional reports that the objects must not fail the query; see Run.Try.
+	areOptional bool
 }
 
+// at returns the value that the query reads at a path.
 func (c *cells) at(path int) Value {
+	if path < len(c.derived) && c.derived[path] != nil {
+		return c.derived[path].of(c)
+	}
+
+	return c.stored(path)
+}
+
+func (c *cells) stored(path int) Value {
 	if c.values != nil {
 		return c.values[path]
 	}
@@ -76,12 +94,27 @@ func (c *condition) eval(row *cells) (result verdict) {
 			result = max(result, c.operands[i].eval(row))
 		}
 	default:
-		result = c.evalValue(row.at(c.path), row)
+		result = c.evalComparison(row)
 	}
+
 	if c.negated {
 		return yes - result
 	}
+
 	return result
+}
+
+func (c *condition) evalComparison(row *cells) verdict {
+	v := row.at(c.path)
+	if c.comparesPaths {
+		return c.evalPaths(v, row.at(c.other), row)
+	}
+
+	for _, check := range c.checks {
+		check.note(v, row)
+	}
+
+	return c.evalValue(v, row)
 }
 
 func (c *condition) evalValue(v Value, row *cells) verdict {
@@ -121,6 +154,14 @@ func (c *condition) holds(v Value, row *cells) bool {
 	case like:
 		row.meter.spendExcess(len(v) + 2*min(len(c.values), len(v)))
 		return v.tag() == tagText && matches(row.folder.fold(v[1:], &row.meter), c.values)
+	case between:
+		return (greater|equal).orders(v, c.values[0]) && (less|equal).orders(v, c.values[1])
 	}
-	return v.tag() == c.values[0].tag() && c.op&(less<<(1+compare(v, c.values[0]))) != 0
+
+	return c.op.orders(v, c.values[0])
+}
+
+// orders reports whether an order comparison holds for two values.
+func (op operator) orders(a, b Value) bool {
+	return a.tag() == b.tag() && op&(less<<(1+compare(a, b))) != 0
 }

@@ -116,8 +116,9 @@ func TestOrderByLower(t *testing.T) {
 			t.Errorf("%s: %v, want %v", order, got, want)
 		}
 	}
+
 	for order, want := range map[string]string{
-		"upper(data.a)": "position 1: the only function",
+		"upper(data.a)": "position 1: the functions in an order",
 		"lower(data.a":  "position 13: expected a closing parenthesis",
 		"lower(name)":   "position 7: write data.name",
 	} {

@@ -1,54 +1,116 @@
 package search
 
-import "fmt"
+import (
+	"fmt"
+	"time"
+)
 
 // Warning returns the position and the fix of the first literal in the filter that does not suit its property, or "".
 func (q *Query) Warning() string { return q.warning }
 
-// literal scans the value that a condition compares with. The kinds of the properties are known, so it reads more forms of times for
-// them, and warns of a value of another kind.
-func (p *parser) literal(c *condition) Value {
-	start := p.skipSpace()
-	v := p.value()
-	path := p.query.paths[c.path].withoutOld()
-	switch name := path[0]; name {
+// literal is a value in a filter.
+type literal struct {
+	value Value
+	// at is its position, and text its spelling.
+	at   int
+	text string
+	// isTime reports that it is in time().
+	isTime bool
+}
+
+// timeFix is the fix for a literal that is not a time.
+const timeFix = "write a date or a time in quotes, such as '2027-03-01' or '2027-03-01 12:00:00+01:00'"
+
+// literal scans a value, which in a filter can be in time().
+func (p *parser) literal() literal {
+	isTime := p.dialect == filterDialect && p.takeFunction(timeFunction)
+	x := literal{at: p.skipSpace(), isTime: isTime}
+	x.value = p.value()
+	x.text = p.text[x.at:p.at]
+
+	if isTime && !p.take(")") {
+		p.fail(p.at, "expected a closing parenthesis after the time")
+	}
+
+	return x
+}
+
+// valueFor returns the value with which a condition compares an expression. The kinds of the properties are known, so
+// it reads more forms of times for them, and warns of a value of another kind.
+func (p *parser) valueFor(c *condition, left expression, x literal) Value {
+	v := x.value
+	if left.isTime && (v != nil || x.isTime) {
+		v = p.timeIn(x)
+	}
+
+	switch name := left.route.Last().withoutOld()[0]; name {
 	case Data:
+		if !left.isTime {
+			p.checkAsText(c, x)
+		}
 	case "version":
 		if v.tag() != tagNumber {
-			p.warn(start, "version is a number, so this value never matches; write a number without quotes, such as version = 3")
+			p.warn(x.at, "version is a number, so this value never matches; "+
+				"write a number without quotes, such as version = 3")
 		}
 	case "created_at", "updated_at":
-		return p.timeLiteral(start, name, c.op, v)
+		if !left.isTime {
+			return p.timeLiteral(name, c.op, x)
+		}
 	default:
 		if v.tag() != tagText {
-			p.warn(start, name+" is a text, so this value never matches; put a text in quotes")
+			p.warn(x.at, name+" is a text, so this value never matches; put a text in quotes")
 		}
 	}
+
 	return v
 }
 
-// timeLiteral returns the time that a value names, or else the value itself.
-func (p *parser) timeLiteral(start int, property string, op operator, v Value) Value {
-	const fix = "write a date or a time in quotes, such as '2027-03-01' or '2027-03-01 12:00:00+01:00'"
-	if v.tag() != tagText {
-		p.warn(start, property+" is a time, so this value never matches; "+fix)
-		return v
+// timeIn returns the time that a literal names in the zone of the query.
+func (p *parser) timeIn(x literal) Value {
+	if x.value.tag() == tagText {
+		if t, form := readTimeIn(string(x.value[1:]), p.query.zone()); form != notTime {
+			return timeText(t)
+		}
 	}
-	t, form := readTime(string(v[1:]))
+
+	p.fail(x.at, "this value is compared as a time, but is not one with the year first; "+timeFix)
+
+	return nil
+}
+
+// timeLiteral returns the time that a literal without time() names in UTC, or else its value.
+func (p *parser) timeLiteral(property string, op operator, x literal) Value {
+	if x.value.tag() != tagText {
+		p.warn(x.at, property+" is a time, so this value never matches; "+timeFix)
+		return x.value
+	}
+
+	t, form := readTime(string(x.value[1:]))
 	if form == notTime {
-		p.warn(start, property+" is a time, but this value is not, so they are compared as texts; "+fix)
-		return v
+		p.warn(x.at, property+" is a time, but this value is not, so they are compared as texts; "+timeFix)
+		return x.value
 	}
+
 	if form <= dayForm && (op == equal || op == in) {
-		p.warn(start, fmt.Sprintf("a date means its first instant in UTC, so it hardly ever equals %[1]s; "+
+		p.warn(x.at, fmt.Sprintf("a date means its first instant in UTC, so it hardly ever equals %[1]s; "+
 			"write a range, such as %[1]s >= '2027-03-01' AND %[1]s < '2027-03-02'", property))
 	}
+
+	if form != zonedForm && !p.query.isInUTC() {
+		check := textCheck{name: property, literal: x.text}
+		p.root.addMistake(check.mistake("is in UTC and not in time_zone, when it is compared with %s"))
+	}
+
 	return timeText(t)
 }
 
+func (q *Query) isInUTC() bool { return q.zone().String() == time.UTC.String() }
+
 // checkPattern warns of LIKE on the property that is a number.
-func (p *parser) checkPattern(c *condition) {
-	if p.query.paths[c.path].withoutOld()[0] == "version" {
-		p.warn(p.skipSpace(), "version is a number, so a pattern never matches; compare it with a number, such as version = 3")
+func (p *parser) checkPattern(left expression) {
+	if left.route.Last().withoutOld()[0] == "version" {
+		p.warn(p.skipSpace(), "version is a number, so a pattern never matches; "+
+			"compare it with a number, such as version = 3")
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/weir-store/weir/core/fault"
 )
@@ -30,9 +31,9 @@ type Measure struct {
 	input int
 }
 
-// input is a path that measures read.
+// input is an expression that measures read.
 type input struct {
-	path Path
+	path string
 	// position is its place among the selected values.
 	position int
 	// sums and compares report whether its measures need the sum, and the least and the greatest value.
@@ -58,27 +59,47 @@ const (
 	decimalBytes   = 512
 )
 
-// Measure adds a function of some paths, with commas between them.
+// Measure adds a function of some expressions, with commas between them.
 func (t *Tally) Measure(function Function, paths string) *fault.Fault {
 	s := newScanner(paths, string(function))
 	s.entries(maxMeasured, "paths", "data.net,data.tax", func() {
-		start := s.skipSpace()
-		path := s.path()
+		m := t.measure(s, function, string(function))
 		if s.fault == nil {
-			t.measures = append(t.measures, Measure{function, paths[start:s.at], t.inputFor(function, path)})
+			t.measures = append(t.measures, m)
 		}
 	})
+
 	return s.fault
 }
 
-// inputFor returns the index of the input of a path, and prepares it for a function.
-func (t *Tally) inputFor(function Function, path Path) int {
-	i := slices.IndexFunc(t.inputs, func(in input) bool { return slices.Equal(in.path, path) })
+// measure scans the argument of a function in a parameter.
+func (t *Tally) measure(s *scanner, function Function, parameter string) Measure {
+	start := s.skipSpace()
+	e := s.expression()
+	if s.fault != nil {
+		return Measure{}
+	}
+
+	role := Read
+	if function == Sum || function == Avg {
+		role = Summed
+	}
+
+	t.query.mention(parameter, e, role)
+
+	return Measure{function, strings.TrimSpace(s.text[start:s.at]), t.inputFor(function, e)}
+}
+
+// inputFor returns the index of the input of an expression, and prepares it for a function.
+func (t *Tally) inputFor(function Function, e expression) int {
+	path := e.String()
+	i := slices.IndexFunc(t.inputs, func(in input) bool { return in.path == path })
 	if i < 0 {
 		i = len(t.inputs)
-		t.inputs = append(t.inputs, input{path: path, position: t.query.Select(path)})
+		t.inputs = append(t.inputs, input{path: path, position: t.query.selectExpression(e)})
 		t.total.summaries = append(t.total.summaries, summary{})
 	}
+
 	if function == Sum || function == Avg {
 		t.inputs[i].sums = true
 	} else {

@@ -24,11 +24,13 @@ const (
 // parser parses a filter by recursive descent.
 type parser struct {
 	*scanner
-	query                      *Query
+	// query is root, or one of its subqueries with the type subqueryType.
+	query, root                *Query
+	subqueryType               string
 	conditions, values, levels int
 	// withoutSubqueries is set for a condition on one object.
-	inSubquery, withoutSubqueries bool
-	dialect                       dialect
+	withoutSubqueries bool
+	dialect           dialect
 }
 
 // Where adds a filter, in the syntax of an SQL WHERE clause.
@@ -39,16 +41,20 @@ func (q *Query) Where(filter string) *fault.Fault {
 
 // where adds the whole text to the filter of the query.
 func (p *parser) where() *fault.Fault {
+	p.root = p.query
 	if len(p.text) > maxFilter {
 		p.fail(maxFilter, "a filter has at most 8 KiB; shorten it")
 	}
+
 	c := p.anyOf()
 	if p.peek() == ')' {
 		p.fail(p.at, "the parenthesis was not opened; remove it")
 	}
+
 	p.end("expected AND, OR or the end of the filter")
 	p.query.filter.operands = append(p.query.filter.operands, c)
 	p.query.warning = p.warning
+
 	return p.fault
 }
 
@@ -92,93 +98,6 @@ func (p *parser) count(n *int, limit, at int, problem string) {
 	if *n > limit {
 		p.fail(at, problem)
 	}
-}
-
-// comparisons are the symbols between a path and a value, the longer ones first.
-var comparisons = []struct {
-	symbol  string
-	op      operator
-	negated bool
-}{
-	{"!=", equal, true},
-	{"<>", equal, true},
-	{"<=", less | equal, false},
-	{">=", greater | equal, false},
-	{"=", equal, false},
-	{"<", less, false},
-	{">", greater, false},
-}
-
-func (p *parser) comparison() condition {
-	p.count(&p.conditions, maxConditions, p.skipSpace(), "a filter has at most 32 conditions; use IN for several values of one path")
-	c := condition{path: p.query.use(p.operand()), op: equal}
-	start := p.skipSpace()
-	if p.take("==") {
-		p.fail(start, "write = instead of ==")
-	}
-	for _, known := range comparisons {
-		if p.take(known.symbol) {
-			c.op, c.negated = known.op, known.negated
-			if p.atOperand() {
-				c.comparesPaths = true
-				c.other = p.query.use(p.operand())
-				return c
-			}
-
-			c.values = []Value{p.literal(&c)}
-			return c
-		}
-	}
-	if p.keyword("IS") {
-		c.negated, c.values = p.keyword("NOT"), []Value{nil}
-		if !p.keyword("NULL") {
-			p.fail(p.at, "write IS NULL or IS NOT NULL, or compare with =")
-		}
-		return c
-	}
-	c.negated = p.keyword("NOT")
-	switch {
-	case p.keyword("IN"):
-		c.op = in
-		c.values = p.list(&c)
-	case p.keyword("LIKE"):
-		p.checkPattern(&c)
-		c.op, c.values = like, p.pattern()
-	default:
-		p.fail(p.at, "expected =, !=, <, <=, >, >=, IN, LIKE or IS NULL; put a name with other characters than letters, digits and _ in backquotes")
-	}
-	return c
-}
-
-// list returns the values after IN, sorted. It returns none for a subquery; see Resolve.
-func (p *parser) list(c *condition) (values []Value) {
-	const problem = "IN takes values in parentheses, with commas between them, such as IN ('a', 'b')"
-	if p.atOperand() {
-		p.fail(p.at, "to look for a value in the list at a path, compare with =, such as me = data.approvers")
-	}
-
-	if !p.take("(") {
-		p.fail(p.at, problem)
-	}
-	start := p.skipSpace()
-	if p.keyword("SELECT") {
-		c.hasSubquery = true
-		p.subquery(start)
-		return nil
-	}
-
-	if p.take(")") {
-		return nil
-	}
-
-	for more := true; more; more = p.take(",") {
-		values = append(values, p.literal(c))
-	}
-	if !p.take(")") {
-		p.fail(p.at, problem)
-	}
-	slices.SortFunc(values, compare)
-	return values
 }
 
 // pattern returns the folded parts of a pattern between its wildcards.
@@ -285,27 +204,4 @@ func (p *parser) jsonString() Value {
 		p.fail(start, `a text in double quotes must be a JSON string; write \\ for a backslash, or use single quotes`)
 	}
 	return ValueOf(v)
-}
-
-// OrderBy sets the order: paths with commas between them, each with an optional minus, and optionally in lower().
-func (q *Query) OrderBy(order string) *fault.Fault {
-	s := newScanner(order, "/order") // an invalid order has always been a malformed request
-	for more := true; more; more = s.take(",") {
-		if len(q.order) == maxOrder {
-			s.fail(s.skipSpace(), "an order has at most 3 paths")
-		}
-		term := orderTerm{descending: s.take("-")}
-		start := s.skipSpace()
-		switch s.function() {
-		case "":
-			term.path = q.use(s.path())
-		case "lower":
-			term.path, term.plain = q.use(s.argument()), true
-		default:
-			s.fail(start, "the only function in an order is lower, such as lower(data.name)")
-		}
-		q.order = append(q.order, term)
-	}
-	s.end("put commas between paths, and a minus before one to reverse it, such as -data.due,data.title")
-	return s.fault
 }

@@ -21,11 +21,15 @@ var Properties = []string{"id", "type", "owner_id", "version", "created_at", "up
 // maxNames is the maximum number of names in a path.
 const maxNames = 8
 
+// onePath is the problem of a text with more than a path.
+const onePath = "write one path, such as data.status; " +
+	"put a name with other characters than letters, digits and _ in backquotes"
+
 // ParsePath parses a path. place is its JSON Pointer or the name of its parameter, for the fault.
 func ParsePath(text, place string) (Path, *fault.Fault) {
 	s := newScanner(text, place)
 	p := s.path()
-	s.end("write one path, such as data.status; put a name with other characters than letters, digits and _ in backquotes")
+	s.end(onePath)
 	return p, s.fault
 }
 

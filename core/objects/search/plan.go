@@ -36,7 +36,7 @@ type interval struct{ from, to Value }
 func newPlan(q *Query, ordered bool) *plan {
 	p := &plan{needs: NewNeeds(q.paths, len(q.terms) > 0), patterns: q.filter.appendPatternPaths(nil)}
 	var all []*restriction
-	for _, c := range q.filter.appendConjuncts(nil) {
+	for _, c := range q.storedConjuncts() {
 		intervals, ok := c.intervals(q.paths[c.path])
 		known := slices.IndexFunc(all, func(r *restriction) bool { return r.path == c.path })
 		switch {
@@ -47,7 +47,9 @@ func newPlan(q *Query, ordered bool) *plan {
 			all = append(all, &restriction{path: c.path, intervals: intervals})
 		}
 	}
-	if ordered && len(q.order) > 0 {
+
+	isDerived := func(t orderTerm) bool { return !t.isStored(q) }
+	if ordered && len(q.order) > 0 && !slices.ContainsFunc(q.order, isDerived) {
 		p.order = p.needs.addOrder(q.order, q.Descending)
 	}
 	for _, r := range all {
@@ -60,6 +62,13 @@ func newPlan(q *Query, ordered bool) *plan {
 		}
 	}
 	return p
+}
+
+// storedConjuncts returns the comparisons of stored values with literals that each match satisfies.
+func (q *Query) storedConjuncts() []*condition {
+	return slices.DeleteFunc(q.filter.appendConjuncts(nil), func(c *condition) bool {
+		return c.comparesPaths || q.isDerived(c.path)
+	})
 }
 
 // appendConjuncts appends the comparisons that hold whenever the condition does.
@@ -92,6 +101,14 @@ func (c *condition) intervals(p Path) (all []interval, ok bool) {
 	if c.op == like || slices.ContainsFunc(c.values, func(v Value) bool { return !v.Scalar() }) {
 		return nil, false
 	}
+
+	if c.op == between {
+		last := sortedPart(c.values[1], p)
+		within := interval{sortedPart(c.values[0], p), append(slices.Clip(last), 0)}
+
+		return intersect([]interval{within}, []interval{within}), true // none if the bounds are reversed
+	}
+
 	for _, whole := range c.values {
 		v := sortedPart(whole, p)
 		within := interval{v, append(slices.Clip(v), 0)}
@@ -142,7 +159,7 @@ const maxNamedIDs = maxValues
 
 // NamedIDs returns the texts of which the filter requires the ID to be one, if there are only a few.
 func (q *Query) NamedIDs() (texts []string, named bool) {
-	for _, c := range q.filter.appendConjuncts(nil) {
+	for _, c := range q.storedConjuncts() {
 		if (c.op == equal || c.op == in) && len(c.values) <= maxNamedIDs && slices.Equal(q.paths[c.path], idColumn.path) {
 			for _, v := range c.values {
 				if v.tag() == tagText {

@@ -75,12 +75,8 @@ func (p Path) withoutOld() Path {
 	return p
 }
 
-// operand scans a path, or in a predicate also me and a path with old.
+// operand scans a path of a predicate, me, or a path with old.
 func (p *parser) operand() Path {
-	if p.dialect == filterDialect {
-		return p.path()
-	}
-
 	start := p.skipSpace()
 	switch word := p.word(); {
 	case strings.EqualFold(word, meName) && p.peek() != '.':
@@ -132,13 +128,18 @@ func (p *parser) atPath() bool {
 
 // atOperand reports whether the right side of a comparison is a path, and not a value.
 func (p *parser) atOperand() bool {
+	start := p.skipSpace()
 	if p.dialect == filterDialect {
-		return false
+		p.takeFunction(timeFunction)
+		p.skipSpace()
 	}
 
-	start := p.skipSpace()
 	word := p.word()
 	p.at = start
+
+	if p.dialect == filterDialect {
+		return word == Data || slices.Contains(Properties, word)
+	}
 
 	return slices.Contains(Properties, word) || slices.Contains([]string{Data, FirstOwnerID}, word) ||
 		strings.EqualFold(word, oldName) || strings.EqualFold(word, meName)

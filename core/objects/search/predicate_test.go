@@ -106,7 +106,7 @@ func TestPredicateRefusals(t *testing.T) {
 		}
 	}
 
-	for _, filter := range []string{"data.a = data.b", "first_owner_id = 'a'", "me = 'a'", "old.data.a = 1"} {
+	for _, filter := range []string{"data.a = me", "first_owner_id = 'a'", "me = 'a'", "old.data.a = 1"} {
 		if new(Query).Where(filter) == nil {
 			t.Errorf("the ordinary filter %q was accepted", filter)
 		}

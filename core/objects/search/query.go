@@ -2,6 +2,7 @@ package search
 
 import (
 	"slices"
+	"time"
 
 	"github.com/weir-store/weir/core/rules/redaction"
 )
@@ -12,8 +13,15 @@ type Query struct {
 	Descending bool
 	// Ranked orders by the rank of the search, before Descending.
 	Ranked bool
+	// Zone is the zone of the times without an offset in time(); nil for UTC. It must be set before anything is parsed.
+	Zone *time.Location
 
-	paths    []Path
+	// paths are the stored values that the query reads. If derived has an entry at the same index, it uses that instead.
+	paths   []Path
+	derived []*derivation
+	// steps is set by Follow.
+	steps *stepper
+
 	filter   condition
 	order    []orderTerm
 	terms    []term
@@ -27,6 +35,13 @@ type Query struct {
 	hidden []int
 	// subqueries belong to the filter, until Resolve has put their values into it.
 	subqueries []*Subquery
+	// pair has the positions of two selected values whose pairs are groups; nil without them.
+	pair []int
+
+	// checks belong to the filter. allChecks, mentions and mistakes also cover its subqueries.
+	checks, allChecks []*textCheck
+	mentions          []Mention
+	mistakes          []Mistake
 }
 
 type orderTerm struct {
@@ -34,6 +49,8 @@ type orderTerm struct {
 	descending bool
 	// plain orders texts by their plain form, for lower().
 	plain bool
+	// referrers, unless nil, orders by their number instead of a path.
+	referrers *ReferrerCounts
 }
 
 // verbatim begins the path of a member of the data whose text is compared by its bytes, even if it is a time. Callers cannot write it.
@@ -52,16 +69,27 @@ func (q *Query) ByName(member, prefix string, exact bool) {
 		condition{op: greater | equal, path: path, values: []Value{first}}, condition{op: less | equal, path: path, values: []Value{last}})
 }
 
-// Paths returns the paths that the filter and the order name outside of subqueries.
-func (q *Query) Paths() []Path { return slices.Clone(q.paths) }
+// Paths returns the paths of the object that the filter and the order name outside of subqueries.
+func (q *Query) Paths() []Path {
+	var distinct Query
+	for _, p := range q.paths {
+		distinct.use(p)
+	}
+
+	return distinct.paths
+}
 
 // use returns the index of a path in q.paths.
 func (q *Query) use(p Path) int {
-	i := slices.IndexFunc(q.paths, func(known Path) bool { return slices.Equal(known, p) })
-	if i < 0 {
-		i, q.paths = len(q.paths), append(q.paths, p)
+	for i, known := range q.paths {
+		if slices.Equal(known, p) && !q.isDerived(i) {
+			return i
+		}
 	}
-	return i
+
+	q.paths = append(q.paths, p)
+
+	return len(q.paths) - 1
 }
 
 // Between adds the condition that a property is above one value and below another one. A nil value sets no limit.
@@ -75,8 +103,10 @@ func (q *Query) Between(property string, above, below Value) {
 }
 
 // Select adds a path to those whose values Options.Collect gets, and returns its position among them.
-func (q *Query) Select(p Path) int {
-	q.selected = append(q.selected, q.use(p))
+func (q *Query) Select(p Path) int { return q.selectExpression(expression{route: Route{p}}) }
+
+func (q *Query) selectExpression(e expression) int {
+	q.selected = append(q.selected, q.useExpression(e))
 	return len(q.selected) - 1
 }
 
@@ -123,6 +153,11 @@ const sortBytes = 256
 // appendKey appends the position of an object in the order of the query. It returns false if a value is not known.
 func (q *Query) appendKey(b []byte, row *cells, rank int, id ID) (key []byte, known bool) {
 	for _, t := range q.order {
+		if t.referrers != nil {
+			b = t.referrers.appendKey(b, id, t.descending)
+			continue
+		}
+
 		v := row.at(t.path)
 		if v.tag() == tagCut {
 			if v = v[1:]; len(v) == 0 {

@@ -19,26 +19,46 @@ const (
 
 // ParseFields parses the paths that an answer keeps. place is the name of the parameter. The tree is nil for an empty text.
 func ParseFields(text, place string) (Fields, *fault.Fault) {
-	if text == "" {
-		return nil, nil
+	paths, f := ParseFieldPaths(text, place)
+	if paths == nil || f != nil {
+		return nil, f
 	}
-	var paths []Path
-	s := newScanner(text, place)
-	s.entries(maxFields, "paths", "data.title,data.address.city", func() { paths = append(paths, s.path()) })
-	if s.fault != nil {
-		return nil, s.fault
-	}
+
 	return FieldsOf(paths), nil
 }
 
-// ParseExpand parses the paths whose values are IDs of objects.
-func ParseExpand(text string) (paths []Path, _ *fault.Fault) {
+// ParseFieldPaths returns the paths of ParseFields.
+func ParseFieldPaths(text, place string) (paths []Path, _ *fault.Fault) {
 	if text == "" {
 		return nil, nil
 	}
-	s := newScanner(text, "expand")
-	s.entries(maxExpanded, "paths", "data.author,data.tags", func() { paths = append(paths, s.pathOfIDs()) })
+
+	s := newScanner(text, place)
+	s.entries(maxFields, "paths", "data.title,data.address.city", func() {
+		paths = append(paths, s.path())
+		if s.atArrow() {
+			s.fail(s.at, "a field belongs to one object; to get its targets, use expand and expand_fields")
+		}
+	})
+
 	return paths, s.fault
+}
+
+// ParseExpand parses the routes whose paths have IDs of objects.
+func ParseExpand(text string) (routes []Route, _ *fault.Fault) {
+	if text == "" {
+		return nil, nil
+	}
+
+	s := newScanner(text, "expand")
+	s.entries(maxExpanded, "paths", "data.author,data.tags", func() {
+		start := s.skipSpace()
+		r := s.route()
+		s.requireData(start, r[0])
+		routes = append(routes, r)
+	})
+
+	return routes, s.fault
 }
 
 // Referrer describes the objects of a type that refer to other objects at a path.
@@ -56,18 +76,33 @@ func ParseReferrers(text string) (all []Referrer, _ *fault.Fault) {
 	}
 	s := newScanner(text, "referrers")
 	s.entries(maxReferrers, "entries", "vote:data.idea,comment:data.idea", func() {
-		start := s.skipSpace()
-		r := Referrer{Type: s.typeName()}
-		if !s.take(":") {
-			s.fail(s.at, "write a type, a colon and a path, such as vote:data.idea; put a type with spaces or punctuation in backquotes")
-		}
-		r.Path = s.pathOfIDs()
-		r.Name = strings.TrimSpace(text[start:s.at])
+		r := s.referrer()
 		if !slices.ContainsFunc(all, func(earlier Referrer) bool { return earlier.Name == r.Name }) {
 			all = append(all, r)
 		}
 	})
 	return all, s.fault
+}
+
+func (s *scanner) referrer() Referrer {
+	start := s.skipSpace()
+	r := Referrer{Type: s.typeName()}
+	if !s.take(":") {
+		s.fail(s.at, "write a type, a colon and a path, such as vote:data.idea; "+
+			"put a type with spaces or punctuation in backquotes")
+	}
+
+	at := s.skipSpace()
+	r.Path = s.path()
+	s.requireData(at, r.Path)
+	r.Name = strings.TrimSpace(s.text[start:s.at])
+
+	return r
+}
+
+// Mention returns the mention of the referrers in a parameter.
+func (r Referrer) Mention(parameter string) Mention {
+	return Mention{Parameter: parameter, Type: r.Type, Route: Route{r.Path}, Role: Followed}
 }
 
 // entries scans the whole text as entries with commas between them. kind and example describe them in faults.
@@ -81,14 +116,11 @@ func (s *scanner) entries(limit int, kind, example string, entry func()) {
 	s.end("put commas between the " + kind + ", such as " + example + "; put a name with other characters than letters, digits and _ in backquotes")
 }
 
-// pathOfIDs scans a path at which an object can refer to others.
-func (s *scanner) pathOfIDs() Path {
-	start := s.skipSpace()
-	p := s.path()
+// requireData fails unless an object can refer to others at a path, which begins at start.
+func (s *scanner) requireData(start int, p Path) {
 	if !p.InData() {
 		s.fail(start, "name a path into the data whose values are IDs of objects, such as data.author")
 	}
-	return p
 }
 
 // TextsAt returns the texts at some paths into the data, path by path. The texts of a list are distinct and sorted.

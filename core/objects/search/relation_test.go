@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/slicesx"
 )
 
 func TestFieldsKeepOnlyTheirPaths(t *testing.T) {
@@ -103,10 +104,13 @@ func FuzzRelations(f *testing.F) {
 		if all, f := ParseReferrers(text); f == nil && slices.ContainsFunc(all, func(r Referrer) bool { return r.Type == "" }) {
 			t.Fatalf("a referrer lacks its type: %v", all)
 		}
-		paths, f := ParseExpand(text)
+
+		routes, f := ParseExpand(text)
 		if f != nil || data == "" {
 			return
 		}
+
+		paths := slicesx.Map(routes, func(r Route) Path { return r[0] })
 		kept := FieldsOf(paths).Keep([]byte(data))
 		if !json.Valid(kept) {
 			t.Fatalf("kept %s", kept)

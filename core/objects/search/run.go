@@ -27,8 +27,6 @@ type Run struct {
 	// counted has the objects that a count has found, and wasRead those that Read was called for. The rows of overtaken are newer
 	// than the state of the answer.
 	counted, wasRead, overtaken IDSet
-	// exhausted reports that an object was not evaluated because of a limit.
-	exhausted bool
 	// budget is the work that the run may spend, and optional the work that is left for Try.
 	budget, optional int
 	yieldAt          int
@@ -79,6 +77,9 @@ func newRun(q *Query, o Options, p *plan) *Run {
 	r.budget, r.optional, r.yieldAt = math.MaxInt, optionalWork, workPerYield
 	r.meter = &r.row.meter
 	r.excess = -maxExcess
+	r.row.derived = q.derived
+	r.row.steps = q.steps
+
 	return r
 }
 
@@ -103,6 +104,11 @@ func (r *Run) yield() {
 
 // isOverLimit reports whether the run has done too much work that can be refused.
 func (r *Run) isOverLimit() bool { return r.excess > 0 }
+
+// isOutdated reports whether the rows of an object do not count.
+func (r *Run) isOutdated(id ID) bool {
+	return (r.overtaken.len > 0 && r.overtaken.Has(id)) || (r.Replaced != nil && r.Replaced.Has(id))
+}
 
 // pagesByID reports whether the position of an object is known without its data, and only one page is needed.
 func (r *Run) pagesByID() bool { return !r.Count && r.InIDOrder() }
@@ -249,8 +255,15 @@ func (r *Run) match(id ID) {
 			r.values = append(r.values, v)
 			r.excess -= excessPerByte * len(v)
 		}
+
+		if r.pairsOf(r.values) > maxPairs {
+			r.exhausted = true
+			return
+		}
+
 		r.spendExcess(r.Collect(id, r.values))
 	}
+
 	if r.Limit > 0 && bytes.Compare(r.key, r.After) > 0 {
 		r.found.add(r.key)
 	}
@@ -284,13 +297,15 @@ func (r *Run) addApart(add func(*Run), budget int) (spent int, added bool) {
 	var values []Value
 	trial.Collect = func(id ID, selected []Value) int {
 		ids, values = append(ids, id), append(values, selected...)
-		trial.spent += workOfKeeping(selected)
+		trial.spent += workOfKeeping(selected) + workPerNewGroup*r.pairsOf(selected)
 		return 0
 	}
 	r.found.sort()
 	trial.budget = budget
+	trial.row.areOptional = true
 	trial.found.limit = r.found.limit
 	trial.Evaluate(add)
+
 	if trial.exhausted {
 		return trial.spent, false
 	}

@@ -76,6 +76,8 @@ func (r *Run) scanBlock(p *part, source int) {
 	if plain {
 		r.excess -= excessPerRow * p.live
 	}
+
+	r.checkBlock(p, source)
 	if r.pagesByID() || plain && r.plan.order != nil {
 		r.addWalk(&walk{part: p, source: source, plain: plain})
 		return
@@ -244,10 +246,12 @@ func (r *Run) visit(n int) {
 	if at.plain && r.searches && r.viewWith(nil).hits.verdicts[n] == no {
 		return
 	}
+
 	r.spend(workPerVisit)
-	if r.overtaken.len > 0 && r.overtaken.Has(at.part.ids[n]) || r.Replaced != nil && r.Replaced.Has(at.part.ids[n]) {
+	if r.isOutdated(at.part.ids[n]) {
 		return
 	}
+
 	how, mask := at.admit(n)
 	if how == Skip {
 		return
@@ -256,6 +260,7 @@ func (r *Run) visit(n int) {
 		r.excess -= excessPerRow
 		r.spend(at.gate.Work())
 	}
+
 	var v *view
 	if how != Single {
 		v = r.viewWith(mask)

@@ -44,13 +44,29 @@ func (s *scanner) function() string {
 	return strings.ToLower(name)
 }
 
-// argument scans the path of a function, and the closing parenthesis.
-func (s *scanner) argument() Path {
-	p := s.path()
+// takeFunction scans the name of a function in any case, with its opening parenthesis, if they are next.
+func (s *scanner) takeFunction(name string) bool {
+	start := s.skipSpace()
+	found := s.function() == name
+	if !found {
+		s.at = start
+	}
+
+	return found
+}
+
+// atFunction is takeFunction without moving.
+func (s *scanner) atFunction(name string) bool {
+	probe := *s
+
+	return probe.takeFunction(name)
+}
+
+// closeArgument scans the closing parenthesis of a function.
+func (s *scanner) closeArgument() {
 	if !s.take(")") {
 		s.fail(s.at, "expected a closing parenthesis after the path")
 	}
-	return p
 }
 
 // fail records an error at a byte of the text.

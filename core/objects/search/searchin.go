@@ -22,7 +22,9 @@ func (q *Query) SearchIn(paths string) *fault.Fault {
 		case !p.InData():
 			s.fail(start, "a search looks only at the data; write a path such as data.title, or use a filter")
 		}
+
 		q.searchIn = append(q.searchIn, p)
+		q.mention("search_in", expression{route: Route{p}}, Read)
 	}
 	s.end("put commas between paths, such as data.title,data.body")
 	return s.fault

@@ -8,9 +8,9 @@ func ParseCondition(filter, place string) (*Query, *fault.Fault) {
 	return p.query, p.where()
 }
 
-// Matches reports whether one object matches the filter. It calls yield about as often as a Run does.
+// Matches reports whether one object matches a filter without steps. It calls yield about as often as a Run does.
 func (q *Query) Matches(d *Document, yield func()) bool {
-	row := cells{values: make([]Value, len(q.paths))}
+	row := cells{values: make([]Value, len(q.paths)), derived: q.derived}
 	for i, p := range q.paths {
 		row.values[i] = d.appendValue(nil, p)
 		if d.Work > workPerYield {

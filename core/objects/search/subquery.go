@@ -32,33 +32,56 @@ type Subquery struct {
 	bytes  int
 }
 
-// subquery parses the rest of a subquery after SELECT, with its closing parenthesis. start is the position of SELECT.
-func (p *parser) subquery(start int) {
+// inSubquery scans the rest of a condition IN after SELECT, which is at start.
+func (p *parser) inSubquery(left expression, start int) condition {
 	outer := p.query
 	switch {
 	case p.withoutSubqueries:
 		p.fail(start, "a condition on one object cannot contain a subquery; run it first, and write its result as a list")
-	case p.inSubquery:
+	case outer != p.root:
 		p.fail(start, "a subquery cannot contain another one; run the inner one first, and write its result as a list")
 	case len(outer.subqueries) == maxSubqueries:
 		p.fail(start, "a filter has at most 4 subqueries; split the query")
 	}
-	s := &Subquery{values: map[string]struct{}{}}
+
+	s := &Subquery{Query: Query{Zone: outer.Zone}, values: map[string]struct{}{}}
 	outer.subqueries = append(outer.subqueries, s)
+
 	p.keyword("DISTINCT") // changes nothing
-	s.Select(p.path())
+	selected := p.expression()
+	selected.isTime = selected.isTime || left.isTime
+	left.isTime = selected.isTime
+	s.selectExpression(selected)
+
+	p.from(s)
+
+	m := left.mention("filter", Equated)
+	m.Other = new(selected.mention("filter", Read))
+	m.Other.Type = s.Type
+	p.root.mentions = append(p.root.mentions, m, *m.Other)
+
+	return condition{op: in, hasSubquery: true, path: outer.useExpression(left)}
+}
+
+// from scans the rest of a subquery after its selected path, with its closing parenthesis.
+func (p *parser) from(s *Subquery) {
 	if !p.keyword("FROM") {
 		p.fail(p.at, "a subquery selects one path from a type, such as (SELECT data.user FROM follow)")
 	}
+
 	s.Type = p.typeName()
 	s.Owned = p.keyword("OWNED")
+
 	problem := "expected OWNED, WHERE or a closing parenthesis; put a type with spaces or punctuation in backquotes"
 	if p.keyword("WHERE") {
-		p.query, p.inSubquery = &s.Query, true
+		p.query = &s.Query
+		p.subqueryType = s.Type
 		s.filter.operands = append(s.filter.operands, p.anyOf())
-		p.query, p.inSubquery = outer, false
+		p.query = p.root
+		p.subqueryType = ""
 		problem = "expected AND, OR or a closing parenthesis"
 	}
+
 	if !p.take(")") {
 		p.fail(p.at, problem)
 	}

@@ -1,13 +1,8 @@
 package search
 
 import (
-	"cmp"
 	"encoding/binary"
 	"slices"
-	"strings"
-	"time"
-
-	"github.com/weir-store/weir/core/fault"
 )
 
 const (
@@ -18,7 +13,7 @@ const (
 
 	// tallyBytes is the memory for the groups of one pass, and groupBytes the size of a group without its value and its summaries.
 	tallyBytes = 64 << 20
-	groupBytes = 104
+	groupBytes = 128
 	// maxPasses bounds the passes of a tally, which then has seen at least ten million short values.
 	maxPasses = 32
 
@@ -40,9 +35,10 @@ type Tally struct {
 
 	// limit is the number of groups to return; 0 without GroupBy.
 	limit int
-	// position is the place of the grouped value among the selected ones. period is nil unless times are grouped.
-	position int
-	period   *period
+	keys  []groupKey
+	// order is nil unless OrderBy was called. pair is the reused value of a group with two keys.
+	order []groupTerm
+	pair  Value
 
 	// passes counts the ended passes. The current one covers the values from low, and below high unless that is empty.
 	passes    int
@@ -65,11 +61,13 @@ type group struct {
 	value     string
 	count     uint64
 	summaries []summary
+	// rank is set for the best groups of a tally with an order.
+	rank []byte
 }
 
-// Group is a value with the number of objects that have it, and the results of the measures for them.
+// Group has a value for each key, the number of objects that have these, and the results of the measures for them.
 type Group struct {
-	Value   Value
+	Values  []Value
 	Count   uint64
 	Results []Value
 }
@@ -79,38 +77,21 @@ func NewTally(q *Query) *Tally {
 	return &Tally{query: q, byValue: map[string]*group{}, recent: make([]*group, 1<<recentBits), maxBytes: tallyBytes}
 }
 
-// GroupBy groups by a path, or by day(path), month(path) or year(path) in a time zone. The tally returns up to limit groups.
-func (t *Tally) GroupBy(text string, zone *time.Location, limit int) *fault.Fault {
-	s := newScanner(text, "group_by")
-	start := s.skipSpace()
-	var path Path
-	switch function := s.function(); {
-	case function == "":
-		path = s.path()
-	case periodForms[function] != notTime:
-		path, t.period = s.argument(), &period{form: periodForms[function], zone: zone}
-	default:
-		s.fail(start, "the functions are day, month and year, such as month(created_at)")
-	}
-	s.end("write one path, such as data.status; put a name with other characters than letters, digits and _ in backquotes")
-	if s.fault == nil {
-		t.position, t.limit = t.query.Select(path), limit
-	}
-	return s.fault
-}
-
-// Run calls run once for each pass, and returns the last result. All calls must find the same objects.
-func (t *Tally) Run(run func(Options) (Result, error)) (Result, error) {
+// Run calls run once for each pass, and returns the last result. All calls must find the same objects. It calls yield
+// between the groups that it ranks.
+func (t *Tally) Run(run func(Options) (Result, error), yield func()) (Result, error) {
 	o := Options{Count: true}
 	if t.limit > 0 || len(t.inputs) > 0 {
 		o.Collect = t.add
 	}
+
 	for {
 		found, err := run(o)
 		if err != nil {
 			return found, err
 		}
-		t.keepTop()
+
+		t.keepTop(yield)
 		t.passes++
 		if t.high == "" {
 			return found, nil
@@ -127,7 +108,7 @@ func (t *Tally) Run(run func(Options) (Result, error)) (Result, error) {
 // Size estimates the memory for the groups and for the answer.
 func (t *Tally) Size() int { return 2 * t.bytes }
 
-// add is an Options.Collect. An object is in the group of its value, or in the group of each element of a list. Maps have no group.
+// add is an Options.Collect.
 func (t *Tally) add(_ ID, values []Value) (work int) {
 	t.work = 0
 	for i := range t.inputs {
@@ -136,22 +117,12 @@ func (t *Tally) add(_ ID, values []Value) (work int) {
 	if t.passes == 0 {
 		t.addTo(&t.total)
 	}
-	if t.limit == 0 {
-		return t.work
+
+	if t.limit > 0 {
+		t.addToGroups(values)
 	}
-	v := values[t.position]
-	if t.period != nil {
-		v, work = t.period.of(v)
-	}
-	if v.tag() != tagList {
-		t.addToGroup(v)
-		return work + t.work
-	}
-	for e := range v.elements() {
-		work += workPerLookup
-		t.addToGroup(e)
-	}
-	return work + t.work
+
+	return t.work
 }
 
 // addTo adds the current object to a group, and returns the number of bytes by which that has grown.
@@ -167,9 +138,10 @@ func (t *Tally) addTo(g *group) (grown int) {
 
 // addToGroup adds the current object to the group of a value, if that belongs to the current pass.
 func (t *Tally) addToGroup(v Value) {
-	if t.low != "" && string(v) < t.low || t.high != "" && string(v) >= t.high || v.tag() == tagMap {
+	if (t.low != "" && string(v) < t.low) || (t.high != "" && string(v) >= t.high) {
 		return
 	}
+
 	recent := &t.recent[weakHash(v)>>(64-recentBits)]
 	if *recent == nil || (*recent).value != string(v) {
 		*recent = t.groupOf(v)
@@ -242,22 +214,22 @@ func (g *group) size() int {
 	return size
 }
 
-// compareGroups orders frequent values first. Equal counts are in the order of the values, with null last.
-func compareGroups(a, b *group) int {
-	if a.count != b.count {
-		return cmp.Compare(b.count, a.count)
-	}
-	return strings.Compare(cmp.Or(a.value, "\xff"), cmp.Or(b.value, "\xff"))
-}
-
 // keepTop merges the groups of a pass into the best ones.
-func (t *Tally) keepTop() {
+func (t *Tally) keepTop(yield func()) {
 	t.seen += len(t.groups)
+
 	var last *group
 	for _, g := range t.groups {
-		if last != nil && compareGroups(g, last) > 0 {
+		if t.order != nil {
+			g.rank = t.rankOf(g)
+			yield()
+		}
+
+		if last != nil && t.compareGroups(g, last) > 0 {
+			g.rank = nil
 			continue
 		}
+
 		t.top = append(t.top, g)
 		if len(t.top) == 2*t.limit {
 			t.cutTop()
@@ -269,7 +241,8 @@ func (t *Tally) keepTop() {
 
 // cutTop sorts the best groups, and removes those that the answer has no room for.
 func (t *Tally) cutTop() {
-	slices.SortFunc(t.top, compareGroups)
+	slices.SortFunc(t.top, t.compareGroups)
+
 	n := 0
 	for size := 0; n < min(len(t.top), t.limit) && size <= tallyBytes && (size <= answerBytes || n < DefaultGroups); n++ {
 		size += t.top[n].size()
@@ -280,10 +253,10 @@ func (t *Tally) cutTop() {
 // Total returns the results of the measures for all objects.
 func (t *Tally) Total() []Value { return t.results(&t.total) }
 
-// Top returns the most frequent values, and whether there are others. It calls yield between groups.
+// Top returns the first groups, and whether there are others. It calls yield between groups.
 func (t *Tally) Top(yield func()) (groups []Group, more bool) {
 	for _, g := range t.top {
-		groups = append(groups, Group{Value(g.value), g.count, t.results(g)})
+		groups = append(groups, Group{t.valuesOf(g), g.count, t.results(g)})
 		yield()
 	}
 	return groups, t.seen > len(t.top) || t.high != ""

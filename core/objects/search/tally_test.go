@@ -42,8 +42,10 @@ func collect(tally *Tally, docs ...string) Result {
 			}
 			o.Collect(idOf(i), values)
 		}
+
 		return Result{}, nil
-	})
+	}, func() {})
+
 	return found
 }
 
@@ -146,11 +148,12 @@ func TestPeriods(t *testing.T) {
 		groups, _ := tally.Top(func() {})
 		var values []Value
 		for _, g := range groups {
-			values = append(values, g.Value)
+			values = append(values, g.Values...)
 			if g.Count != 1 {
 				t.Errorf("%s(%s): the object counts %d times", x.function, x.value, g.Count)
 			}
 		}
+
 		if got := shown(values...); got != x.want {
 			t.Errorf("%s(%s) is %s, want %s", x.function, x.value, got, x.want)
 		}
@@ -198,7 +201,7 @@ func TestWrongMeasuresAndGroupsNameTheFix(t *testing.T) {
 		"week(created_at)": "position 1: the functions are day, month and year",
 		"day(created_at":   "position 15: expected a closing parenthesis",
 		"day(due)":         "position 5: write data.due",
-		"type,version":     "position 5: write one path",
+		"type,version,id":  "position 14: name at most 2 paths",
 	} {
 		if f := NewTally(&Query{}).GroupBy(text, time.UTC, 1); f == nil || !strings.Contains(f.Detail, want) {
 			t.Errorf("%s: %v, want %q", text, f, want)
@@ -233,8 +236,9 @@ func BenchmarkTally(b *testing.B) {
 					for i := range rows {
 						o.Collect(ID{}, values[2*i:2*i+2])
 					}
+
 					return Result{}, nil
-				})
+				}, func() {})
 				if err != nil || found.Incomplete {
 					b.Fatal(found, err)
 				}

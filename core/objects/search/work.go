@@ -13,6 +13,8 @@ const (
 	workPerValue = 160
 	// workPerLookup is for finding a group.
 	workPerLookup = 16
+	// workPerTime is for reading a time.
+	workPerTime = 64
 	// workPerCharacter is for a character that is not ASCII, and workPerNewCharacter for its first occurrence.
 	workPerCharacter    = 24
 	workPerNewCharacter = 512
@@ -23,6 +25,12 @@ const (
 	workPerPage = 2 << 30
 	// optionalWork is the work that a run has for all calls of Try.
 	optionalWork = 384 << 20
+)
+
+// The work of a step: for reading its target from the state, and for Finder.Find.
+const (
+	WorkPerObject = workPerObject
+	WorkPerFind   = workPerKey
 )
 
 // WorkPerMaskCost is the work for one unit of redaction.Ways.Cost.
@@ -41,6 +49,8 @@ const (
 type meter struct {
 	// spent is all work. excess is the work that can be refused, less the allowance for it.
 	spent, excess int
+	// exhausted reports that an object was not evaluated because of a limit.
+	exhausted bool
 }
 
 // spendExcess counts work that can be refused.

@@ -1,0 +1,240 @@
+package guards
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/weir-store/weir/core/datapath"
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/objects/search"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/registry/contract"
+	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// queriedOrgs limits the organizations of a caller whose contracts a query is compared with.
+const queriedOrgs = 32
+
+// queryExaminer compares the paths of a query with contracts. Unlike the examiner of a guard, it reads no sample of
+// objects, since it runs for each query.
+type queryExaminer struct {
+	v  *op.View
+	in *objects.ListInput
+	// orgs and hasAllOrgs are the results of findOrgs. It is called for the first entry of types.
+	orgs       []urn.ID
+	hasAllOrgs bool
+	types      map[string]*queriedType
+	// checked are the types that checkType has seen.
+	checked []string
+	found   []finding
+}
+
+// queriedType has the contracts of a type that the caller reads. fields is nil if there are none.
+type queriedType struct {
+	*fields
+	references []contract.ObjectReference
+}
+
+// OfQuery implements objects.Wiring.ExamineQuery.
+func OfQuery(v *op.View, in *objects.ListInput, mentions []search.Mention) (_ []op.GuardFinding, compared bool) {
+	if !mayReadModel(v, contract.Entity, "") {
+		return nil, len(mentions) == 0
+	}
+
+	e := &queryExaminer{v: v, in: in, types: map[string]*queriedType{}}
+	for _, m := range mentions {
+		e.examine(m)
+	}
+
+	return e.found, true
+}
+
+func (e *queryExaminer) add(all ...finding) {
+	for _, f := range all {
+		if !slices.Contains(e.found, f) {
+			e.found = append(e.found, f)
+		}
+	}
+}
+
+// findOrgs returns the organizations whose objects the query can find: the call's, or else all of the
+// caller's. It returns false if these are too many, since any of the others could declare a path.
+func (e *queryExaminer) findOrgs() (orgs []urn.ID, all bool) {
+	v := e.v
+	if org := v.OrgID(); org != "" {
+		return []urn.ID{org}, true
+	}
+
+	subject := tenancy.SubjectOf(v.Now, v.Caller.ID)
+	subject.EachOrg(v.Now, v.Time, func(org *tenancy.Header, _ tenancy.Role) bool {
+		orgs = append(orgs, org.ID)
+		return len(orgs) <= queriedOrgs
+	})
+
+	return orgs, len(orgs) <= queriedOrgs
+}
+
+func (e *queryExaminer) typeOf(name string) *queriedType {
+	if t, known := e.types[name]; known {
+		return t
+	}
+
+	t := &queriedType{}
+	if name == "" {
+		return t
+	}
+
+	if len(e.types) == 0 {
+		e.orgs, e.hasAllOrgs = e.findOrgs()
+	}
+
+	e.types[name] = t
+	contracts := e.contractsOf(name)
+	for _, c := range contracts {
+		t.references = append(t.references, c.References...)
+	}
+
+	if len(contracts) > 0 {
+		t.fields = declaredFields(e.v, name, contracts)
+	}
+
+	return t
+}
+
+func (e *queryExaminer) contractsOf(typ string) (all []*contract.Contract) {
+	size := 0
+	for _, org := range append([]urn.ID{""}, e.orgs...) {
+		c, ok := contract.FindActive(e.v.Now, typ, org)
+		if ok && org != op.Personal && mayReadModel(e.v, contract.Entity, org) && !slices.Contains(all, c) {
+			all = append(all, c)
+			size += len(c.Schema)
+		}
+	}
+
+	if !e.hasAllOrgs || size > comparedSchemaBytes {
+		return nil
+	}
+
+	return all
+}
+
+// examine adds the findings of a mention.
+func (e *queryExaminer) examine(m search.Mention) {
+	pointer := "/" + m.Parameter
+	if m.Type != "" {
+		e.checkType(m.Type, pointer)
+	}
+
+	if m.Route[0].InData() {
+		t, ok := e.follow(m, pointer)
+		if path := m.Route.Last(); ok && path.InData() {
+			e.add(t.ofUse(m, path, pointer)...)
+		}
+	}
+
+	if m.Other != nil && m.Role != search.Timed {
+		e.compareKinds(m, pointer)
+	}
+}
+
+// checkType adds a finding for the type of a subquery or of referrers, if the caller knows no such type. An application
+// without contracts can well ask for a type that has no objects yet, so only a similar name is suspicious there.
+func (e *queryExaminer) checkType(name, pointer string) {
+	if slices.Contains(e.checked, name) {
+		return
+	}
+
+	e.checked = append(e.checked, name)
+	if e.typeOf(name).fields != nil || !e.hasAllOrgs || isTypeUsed(e.v, name) {
+		return
+	}
+
+	var org urn.ID
+	if len(e.orgs) == 1 {
+		org = e.orgs[0]
+	}
+
+	found := ofDataType(e.v, name, cmp.Or(org, op.Personal), pointer)
+	if found == nil && e.typeOf(e.in.Type).fields != nil {
+		found = []finding{{
+			Code: "type-unknown", Pointer: pointer,
+			Detail: fmt.Sprintf("the type %q has no contract, and no objects that you can read", name),
+			Fix:    "correct the type, or give it a contract",
+		}}
+	}
+
+	e.add(found...)
+}
+
+// follow checks the paths of a route, and returns the type of its last one. It returns false if that has no contract,
+// or if a path is wrong.
+func (e *queryExaminer) follow(m search.Mention, pointer string) (*queriedType, bool) {
+	t := e.typeOf(cmp.Or(m.Type, e.in.Type))
+
+	for i, path := range m.Route {
+		if t.fields == nil || !path.InData() {
+			return t, t.fields != nil
+		}
+
+		if found := t.ofPath(path, pointer); found != nil {
+			e.add(found...)
+			return t, false
+		}
+
+		if i < len(m.Route)-1 {
+			e.add(t.checkHoldsIDs(t.current(path[1:]), "a step", pointer)...)
+			t = e.typeOf(t.targetOf(path[1:]))
+		}
+	}
+
+	return t, true
+}
+
+// targetOf returns the type to which a field refers; empty if the contracts declare none, or different ones.
+func (t *queriedType) targetOf(names []string) (typ string) {
+	for _, r := range t.references {
+		switch {
+		case !t.renamed.Of(r.Names).Has(names):
+		case typ != "" && typ != r.Type:
+			return ""
+		default:
+			typ = r.Type
+		}
+	}
+
+	return typ
+}
+
+// ofPath returns a finding if a path leads to no declared field.
+func (t *queriedType) ofPath(path search.Path, pointer string) []finding {
+	names := path[1:]
+	for n := 1; n < len(names); n++ {
+		if t.targetOf(names[:n]) == "" {
+			continue
+		}
+
+		rest := names[n:]
+		if len(rest) > 1 && rest[0] == search.Data {
+			rest = rest[1:]
+		}
+
+		meant := spellNames(names[:n]) + "->" + spellNames(rest)
+		if slices.Equal(rest, []string{"id"}) {
+			meant = spellNames(names[:n])
+		}
+
+		return []finding{{
+			Code: "path-enters-reference", Pointer: pointer,
+			Detail: fmt.Sprintf("%s has the ID of an object, so %s is always missing", spellNames(names[:n]), spellNames(names)),
+			Fix:    "write " + meant,
+		}}
+	}
+
+	if !t.declared || t.targetOf(names) != "" {
+		return nil
+	}
+
+	return t.check([]datapath.Path{datapath.Of(names...)}, pointer)
+}

@@ -1,0 +1,89 @@
+package guards
+
+import (
+	"fmt"
+
+	"github.com/weir-store/weir/core/objects/search"
+)
+
+// kindsAt returns the kinds that the contracts give the field at some names, or the items of its list; none if they
+// leave that open.
+func (f *fields) kindsAt(names []string) kindSet {
+	nodes := f.follow(names)
+	if len(nodes) <= len(names) || f.budget.isSpent() {
+		return 0
+	}
+
+	n := nodes[len(names)]
+	if n.kinds&arrayKind != 0 && n.itemKinds == 0 {
+		return 0
+	}
+
+	return (n.kinds | n.itemKinds) &^ arrayKind
+}
+
+// ofUse returns the findings of the use that a query makes of a declared path.
+func (t *queriedType) ofUse(m search.Mention, path search.Path, pointer string) (found []finding) {
+	lacks := func(kind kindSet, problem, fix string) []finding {
+		if kinds := t.kindsAt(path[1:]); kinds == 0 || kinds&kind != 0 {
+			return nil
+		}
+
+		detail := fmt.Sprintf("in the contract of the type %q, %s %s", t.typ, spellNames(path[1:]), problem)
+
+		return []finding{{Code: "value-impossible", Pointer: pointer, Detail: detail, Fix: fix}}
+	}
+
+	switch m.Role {
+	case search.Matched:
+		return lacks(stringKind, "is not a string, so no pattern matches it", "compare it with = or BETWEEN")
+	case search.Timed:
+		return lacks(stringKind, "is not a string, so it is never a time", "name a field with dates or times")
+	case search.Summed:
+		return lacks(numberKind, "is not a number, so it adds nothing", "name a field with numbers")
+	case search.Followed:
+		return t.checkHoldsIDs(t.current(path[1:]), "a reference", pointer)
+	case search.Read, search.Equated, search.Ordered:
+	}
+
+	for _, v := range m.Values {
+		literal := search.Literal{Path: path, Value: v, IsOrder: m.Role == search.Ordered}
+		found = append(found, t.ofLiteral(literal, pointer)...)
+	}
+
+	return found
+}
+
+// compareKinds adds a finding if two compared paths have no kind in common.
+func (e *queryExaminer) compareKinds(m search.Mention, pointer string) {
+	kinds := e.kindsOf(m, pointer)
+	others := e.kindsOf(*m.Other, pointer)
+	if kinds == 0 || others == 0 || kinds&others&scalarKinds != 0 {
+		return
+	}
+
+	e.add(finding{
+		Code: "value-impossible", Pointer: pointer,
+		Detail: fmt.Sprintf("%.300s and %.300s have different types or are JSON objects, so no values of them match",
+			m.Route, m.Other.Route),
+		Fix: "compare two strings, two numbers or two booleans",
+	})
+}
+
+// kindsOf is kindsAt for the end of a route.
+func (e *queryExaminer) kindsOf(m search.Mention, pointer string) kindSet {
+	path := m.Route.Last()
+	switch {
+	case path[0] == "version":
+		return numberKind
+	case !path.InData():
+		return stringKind
+	}
+
+	t, ok := e.follow(m, pointer)
+	if !ok {
+		return 0
+	}
+
+	return t.kindsAt(path[1:])
+}

@@ -1,0 +1,112 @@
+package objects
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/weir-store/weir/core/calendar"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects/search"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+)
+
+// QueryOptions change how a query is read. The inputs of lists embed them.
+type QueryOptions struct {
+	TimeZone string `json:"time_zone,omitempty" op:"query,max=128" doc:"the IANA time zone of the times without an offset in time(), such as Europe/Berlin; default UTC"`
+	Strict   bool   `json:"strict,omitempty" op:"query,perpage" doc:"fail with validation-failed if the reply would have findings"`
+}
+
+// zone returns the time zone.
+func (o QueryOptions) zone(v *op.View) (*time.Location, *fault.Fault) {
+	if o.TimeZone == "" {
+		return time.UTC, nil
+	}
+
+	zone, err := op.UseIn[calendar.Calendar](v).BuiltInZone(o.TimeZone)
+	if err != nil {
+		const problem = "is not a known time zone; use a case-sensitive IANA name such as Europe/Berlin or UTC"
+		item := fault.Item{Parameter: "time_zone", Code: "invalid", Detail: problem}
+
+		return nil, fault.New(fault.ValidationFailed, "time_zone %s", problem).At(item)
+	}
+
+	return zone, nil
+}
+
+// maxQueryFindings is the number of findings in a reply.
+const maxQueryFindings = 16
+
+// Examination has the reasons why a query cannot mean what it says.
+type Examination struct {
+	findings []op.GuardFinding
+	// warning is the first finding, or else a problem that strict does not refuse.
+	warning string
+}
+
+// examine compares a query that has run with the contracts, together with the further paths that its call names. q is
+// nil if the call has needed none. It returns a fault if strict refuses the result.
+func (in *ListInput) examine(v *op.View, q *search.Query, further []search.Mention) (Examination, error) {
+	if q == nil && len(further) == 0 {
+		return Examination{}, nil
+	}
+
+	q = cmp.Or(q, &search.Query{})
+	all, compared := state.Wired[Wiring](v).ExamineQuery(v, in, slices.Concat(q.Mentions(), further))
+	for _, m := range q.Mistakes() {
+		all = append(all, op.GuardFinding{Code: m.Code, Pointer: "/" + m.Parameter, Detail: m.Detail, Fix: m.Fix})
+	}
+
+	all = all[:min(len(all), maxQueryFindings)]
+
+	switch {
+	case len(all) > 0 && in.Strict:
+		return Examination{}, refusedAsStrict(all)
+	case len(all) > 0:
+		return Examination{all, cmp.Or(q.Warning(), all[0].Warning())}, nil
+	case in.Strict && !compared:
+		return Examination{warning: notCompared}, nil
+	}
+
+	return Examination{warning: q.SkippedTimes()}, nil
+}
+
+// firstMistake returns the warning for a query whose reply has no findings; empty without a mistake.
+func firstMistake(q *search.Query) string {
+	for _, m := range q.Mistakes() {
+		return m.Detail + "; " + m.Fix
+	}
+
+	return q.SkippedTimes()
+}
+
+const notCompared = "strict has not compared the query with contracts, because your key may not read them; " +
+	"give it the permission scope contract.get"
+
+// refusedAsStrict is op.RefusedAsStrict for the parameters of a query.
+func refusedAsStrict(all []op.GuardFinding) *fault.Fault {
+	f := fault.New(fault.ValidationFailed, "strict allows no findings: %s", all[0].Warning())
+	for _, x := range all {
+		f = f.At(fault.Item{Parameter: x.Pointer[1:], Code: x.Code, Detail: x.Warning()})
+	}
+
+	return f
+}
+
+// Findings returns the findings for a reply; nil if there are none.
+func (e Examination) Findings() *[]op.GuardFinding {
+	if len(e.findings) == 0 {
+		return nil
+	}
+
+	return &e.findings
+}
+
+// WithExamination returns a page with the findings of its query. An earlier warning stays.
+func WithExamination[T any](page op.Page[T], e Examination) op.Page[T] {
+	page.Findings = e.Findings()
+	page.Warning = cmp.Or(page.Warning, e.warning)
+
+	return page
+}
