@@ -161,6 +161,20 @@ run_postgres() {
 	await "$name" $! psql -Xw "$url" -c ''
 }
 
+# measure_with_postgres DIRECTORY MEASUREMENT FLAG... starts one server with its data in a directory, and runs a measurement with it.
+measure_with_postgres() {
+	local bench
+	bench=$(dirname "${BASH_SOURCE[0]}")
+	export DATA
+	[[ -n ${WEIR-} ]] || go -C "$bench/../.." build -o "$DATA/weir" ./cmd/weir
+	go -C "$bench" build -o "$DATA/bench" .
+	find_postgres || { say "PostgreSQL is missing; install the Debian package postgresql" && exit 1; }
+	# The settings suit a server whose data fit into memory.
+	run_postgres "$1/postgres" $((PORT + 60)) '' shared_buffers=3GB effective_cache_size=8GB work_mem=128MB maintenance_work_mem=1GB \
+		random_page_cost=1.1 jit=off wal_level=minimal max_wal_senders=0 max_wal_size=8GB
+	WEIR=${WEIR-$DATA/weir} "$DATA/bench" "$2" --postgres "${postgres_urls[0]}" "${@:3}"
+}
+
 # start_postgres starts a primary and two standbys, and sets postgres_urls and postgres_pids. A commit waits until the primary and one
 # standby have synced it.
 start_postgres() {

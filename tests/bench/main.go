@@ -33,6 +33,7 @@ func measurements() []measurement {
 		{"files", files, "a large upload and download, small uploads, and lists of files"},
 		{"hooks", hooks, "the time that a before-hook adds, and the latency of creates beside misbehaving plugins"},
 		{"jobs", jobs, "idle workers, the throughput of queues, and the latency of reserve with few and many waiting jobs"},
+		{"joins", joins, "steps and an order by referrers, compared with PostgreSQL; it requires joins.sh"},
 		{"mail", mail, "the time to send the e-mails of notifications to a local server"},
 		{"memory", callMemory, "the memory of a node for 2 GiB under floods of large calls, beside another tenant"},
 		{"notifications", notify, "the delay of a notification, and the time for an event with many recipients"},

@@ -17,11 +17,4 @@ flags "tickets scopes content seconds rounds through keep questions phases" "$@"
 
 # shellcheck source=cluster.sh
 source "$here/cluster.sh"
-export DATA
-[[ -n ${WEIR-} ]] || go -C "$here/../.." build -o "$DATA/weir" ./cmd/weir
-go -C "$here" build -o "$DATA/bench" .
-find_postgres || { say "PostgreSQL is missing; install the Debian package postgresql" && exit 1; }
-# The settings suit a server whose data fit into memory.
-run_postgres "${keep:-$DATA}/postgres" $((PORT + 60)) '' shared_buffers=3GB effective_cache_size=8GB work_mem=128MB maintenance_work_mem=1GB \
-	random_page_cost=1.1 jit=off wal_level=minimal max_wal_senders=0 max_wal_size=8GB
-WEIR=${WEIR-$DATA/weir} "$DATA/bench" query --postgres "${postgres_urls[0]}" --phases "$phases" "$@"
+measure_with_postgres "${keep:-$DATA}" query --phases "$phases" "$@"

@@ -108,14 +108,21 @@ func twoWords(name string, rank1, rank2 int) question {
 	return listOf(name, "search="+a+"+"+b, fmt.Sprintf("words @@ '%s & %s'", a, b), fmt.Sprintf(order, a, b))
 }
 
-// ask repeats a question while the node loads its cache, and returns the answer.
+// ask returns the answer of a node to a question.
 func (s *ticketStore) ask(ctx context.Context, node int, q question) (reply, error) {
-	ctx, cancel := context.WithTimeout(ctx, patience)
-	defer cancel()
 	c := s.as(q.caller).connect(node)
 	defer c.Close()
+
+	return c.callWhenLoaded(ctx, s.route(q))
+}
+
+// callWhenLoaded repeats a query while the node loads its cache.
+func (c *conn) callWhenLoaded(ctx context.Context, route string) (reply, error) {
+	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+
 	for {
-		answer, err := c.call(ctx, s.route(q), "")
+		answer, err := c.call(ctx, route, "")
 		loading := err != nil && strings.Contains(string(answer), string(fault.IndexNotReached))
 		if !loading || !sleep.For(ctx, 10*time.Millisecond) {
 			return answer, err
@@ -150,13 +157,20 @@ func rowsOf(r reply) (rows []string) {
 	return rows
 }
 
-// repeat sends a question to the measured node in a loop, at least once, and returns the latencies.
-func (s *ticketStore) repeat(ctx context.Context, q question, d time.Duration) (latencies sample.Sample) {
-	c, route := s.as(q.caller).connect(s.measured), s.route(q)
+// repeat sends a question to the measured node in a loop.
+func (s *ticketStore) repeat(ctx context.Context, q question, d time.Duration) sample.Sample {
+	c := s.as(q.caller).connect(s.measured)
 	defer c.Close()
+
+	return c.repeat(ctx, s.route(q), d)
+}
+
+// repeat sends a query in a loop, at least once, and returns the latencies.
+func (c *conn) repeat(ctx context.Context, route string, d time.Duration) (latencies sample.Sample) {
 	for end := time.Now().Add(d); len(latencies) == 0 || time.Now().Before(end); {
 		latencies = append(latencies, timed(func() { fatal.Must(c.call(ctx, route, "")) }))
 	}
+
 	return latencies
 }
 

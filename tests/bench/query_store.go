@@ -146,18 +146,30 @@ func (s *ticketStore) emptyCaches(ctx context.Context) {
 	}
 }
 
-// settle makes the first node the leader, so that the measured node has the same role in all phases. Then it waits up to a minute until
-// the nodes use less than a fifth of a core, so that compactions disturb no measurement.
+// settle makes the first node the leader, so that the measured node has the same role in all phases.
 func (s *ticketStore) settle(ctx context.Context) {
 	if s.leader() != 0 {
 		s.transferTo(ctx, 0)
 	}
+
+	s.awaitIdle()
+}
+
+// awaitIdle waits up to a minute until the nodes use less than a fifth of a core, so that compactions and loads disturb
+// no measurement.
+func (c *cluster) awaitIdle() {
 	const step = 500 * time.Millisecond
 	for range time.Minute / step {
-		if percent := s.cpuUse(step); percent[0]+percent[1]+percent[2] < 20 {
+		total := 0.0
+		for _, percent := range c.cpuUse(step) {
+			total += percent
+		}
+
+		if total < 20 {
 			return
 		}
 	}
+
 	fmt.Println("the nodes are still busy after a minute without calls")
 }
 
