@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strconv"
 
 	"github.com/weir-store/weir/core/datapath"
 	"github.com/weir-store/weir/core/objects"
@@ -18,17 +19,22 @@ import (
 const queriedOrgs = 32
 
 // queryExaminer compares the paths of a query with contracts. Unlike the examiner of a guard, it reads no sample of
-// objects, since it runs for each query.
+// data, since it runs for each query.
 type queryExaminer struct {
 	v  *op.View
 	in *objects.ListInput
-	// orgs and hasAllOrgs are the results of findOrgs. It is called for the first entry of types.
-	orgs       []urn.ID
-	hasAllOrgs bool
-	types      map[string]*queriedType
+	// isCareful makes it look for the objects that the contracts of organizations do not describe, which takes longer.
+	isCareful bool
+
+	// orgs is the result of findOrgs, which is called for the first entry of types.
+	orgs  []urn.ID
+	types map[string]*queriedType
 	// checked are the types that checkType has seen.
 	checked []string
-	found   []finding
+
+	found []finding
+	// omitted is the reason why contracts were left out.
+	omitted string
 }
 
 // queriedType has the contracts of a type that the caller reads. fields is nil if there are none.
@@ -38,17 +44,31 @@ type queriedType struct {
 }
 
 // OfQuery implements objects.Wiring.ExamineQuery.
-func OfQuery(v *op.View, in *objects.ListInput, mentions []search.Mention) (_ []op.GuardFinding, compared bool) {
-	if !mayReadModel(v, contract.Entity, "") {
-		return nil, len(mentions) == 0
+func OfQuery(v *op.View, in *objects.ListInput, mentions []search.Mention) (_ []op.GuardFinding, omitted string) {
+	switch {
+	case len(mentions) == 0:
+		return nil, ""
+	case v.Caller.ID == op.Visitor:
+		return nil, "visitors may not read them; log in"
+	case !mayReadModel(v, contract.Entity, ""):
+		return nil, "your key may not read them; give it the permission scope contract.get"
 	}
 
-	e := &queryExaminer{v: v, in: in, types: map[string]*queriedType{}}
-	for _, m := range mentions {
-		e.examine(m)
+	examine := func(isCareful bool) *queryExaminer {
+		e := &queryExaminer{v: v, in: in, isCareful: isCareful, types: map[string]*queriedType{}}
+		for _, m := range mentions {
+			e.examine(m)
+		}
+
+		return e
 	}
 
-	return e.found, true
+	e := examine(false)
+	if len(e.found) > 0 && v.OrgID() == "" {
+		e = examine(true)
+	}
+
+	return e.found, e.omitted
 }
 
 func (e *queryExaminer) add(all ...finding) {
@@ -59,21 +79,27 @@ func (e *queryExaminer) add(all ...finding) {
 	}
 }
 
-// findOrgs returns the organizations whose objects the query can find: the call's, or else all of the
-// caller's. It returns false if these are too many, since any of the others could declare a path.
-func (e *queryExaminer) findOrgs() (orgs []urn.ID, all bool) {
+// findOrgs returns the organizations whose objects the query can find: the call's, the scope's, or else all that the
+// caller has joined. A stranger's offer must not cause or prevent a finding.
+func (e *queryExaminer) findOrgs() (orgs []urn.ID) {
 	v := e.v
-	if org := v.OrgID(); org != "" {
-		return []urn.ID{org}, true
+	if org := v.OrgID(); org != "" || e.in.AllData {
+		return []urn.ID{org}
 	}
 
+	scope := op.Scope(e.in.ScopeID)
+	seesScope := e.in.ScopeID != "" && v.Decide("read", op.Read, scope).Allowed
+
 	subject := tenancy.SubjectOf(v.Now, v.Caller.ID)
-	subject.EachOrg(v.Now, v.Time, func(org *tenancy.Header, _ tenancy.Role) bool {
-		orgs = append(orgs, org.ID)
+	subject.EachJoinedOrg(v.Now, v.Time, func(org *tenancy.Header, _ tenancy.Role) bool {
+		if !seesScope || v.Authorizer.InOrg(v.Now, scope, org.ID) {
+			orgs = append(orgs, org.ID)
+		}
+
 		return len(orgs) <= queriedOrgs
 	})
 
-	return orgs, len(orgs) <= queriedOrgs
+	return orgs
 }
 
 func (e *queryExaminer) typeOf(name string) *queriedType {
@@ -87,7 +113,7 @@ func (e *queryExaminer) typeOf(name string) *queriedType {
 	}
 
 	if len(e.types) == 0 {
-		e.orgs, e.hasAllOrgs = e.findOrgs()
+		e.orgs = e.findOrgs()
 	}
 
 	e.types[name] = t
@@ -103,6 +129,7 @@ func (e *queryExaminer) typeOf(name string) *queriedType {
 	return t
 }
 
+// contractsOf returns all contracts that can describe the objects of a type, or none, since any could declare a path.
 func (e *queryExaminer) contractsOf(typ string) (all []*contract.Contract) {
 	size := 0
 	for _, org := range append([]urn.ID{""}, e.orgs...) {
@@ -113,11 +140,32 @@ func (e *queryExaminer) contractsOf(typ string) (all []*contract.Contract) {
 		}
 	}
 
-	if !e.hasAllOrgs || size > comparedSchemaBytes {
+	switch {
+	case len(e.orgs) > queriedOrgs || size > comparedSchemaBytes:
+		e.omitted = "your organizations are too many, or their contracts too large; name one with the header Weir-Org"
+		return nil
+	case !e.isCareful || len(all) == 0:
+		return all
+	case e.in.AllData:
+		return append(all, contractsOfTenants(e.v, typ, "")...)
+	case all[0].OrgID != "" && e.in.ScopeID == "" && e.hasObjectsOutside(typ, all):
+		e.omitted = "some objects of the type " + strconv.Quote(typ) + " have none; name an organization with Weir-Org"
 		return nil
 	}
 
 	return all
+}
+
+// hasObjectsOutside reports whether one of the caller's newest objects of a type is in the organization of none of some
+// contracts.
+func (e *queryExaminer) hasObjectsOutside(typ string, contracts []*contract.Contract) bool {
+	for h := range newestObjects(e.v, typ, typedObjects) {
+		if !slices.ContainsFunc(contracts, func(c *contract.Contract) bool { return c.OrgID == h.OrgID }) {
+			return true
+		}
+	}
+
+	return false
 }
 
 // examine adds the findings of a mention.
@@ -125,6 +173,10 @@ func (e *queryExaminer) examine(m search.Mention) {
 	pointer := "/" + m.Parameter
 	if m.Type != "" {
 		e.checkType(m.Type, pointer)
+	}
+
+	if m.Type == "" && e.in.Type == "" && m.Route.HasSteps() && m.Parameter != "expand" {
+		e.checkRenamed(m.Route[0], pointer)
 	}
 
 	if m.Route[0].InData() {
@@ -139,6 +191,20 @@ func (e *queryExaminer) examine(m search.Mention) {
 	}
 }
 
+// checkRenamed adds a finding if a query without a type steps from a field that some type has renamed. Only a query of
+// that type follows its other paths.
+func (e *queryExaminer) checkRenamed(path search.Path, pointer string) {
+	for _, typ := range typesWithContracts(e.v, "") {
+		if renamedFields(e.v, typ).Aliases(path[1:]) != nil {
+			e.add(finding{
+				Code: "type-needed", Pointer: pointer,
+				Detail: fmt.Sprintf("the type %q has renamed %s, and the step ignores its other paths", typ, spellNames(path[1:])),
+				Fix:    "name the type of the objects",
+			})
+		}
+	}
+}
+
 // checkType adds a finding for the type of a subquery or of referrers, if the caller knows no such type. An application
 // without contracts can well ask for a type that has no objects yet, so only a similar name is suspicious there.
 func (e *queryExaminer) checkType(name, pointer string) {
@@ -147,7 +213,7 @@ func (e *queryExaminer) checkType(name, pointer string) {
 	}
 
 	e.checked = append(e.checked, name)
-	if e.typeOf(name).fields != nil || !e.hasAllOrgs || isTypeUsed(e.v, name) {
+	if e.typeOf(name).fields != nil || e.omitted != "" || isTypeUsed(e.v, name) {
 		return
 	}
 

@@ -23,7 +23,9 @@ type evaluation struct {
 	// tables has nil for each source that is not in the cache. accepted and offered are positions in it.
 	tables            []*search.Table
 	accepted, offered []int
-	gate              search.Gate
+	// isOffered has an entry for each source. With allOffers, offered ones are among the accepted.
+	isOffered []bool
+	gate      search.Gate
 }
 
 // run evaluates the query, and records the content that it tests. The caller of a query about files does that itself.
@@ -65,7 +67,10 @@ func (q *query) evaluate(o search.Options) (search.Result, error) {
 	stale := q.parent != "" && q.Uses("owner_id") // a transfer does not rewrite the headers of files
 	past, drafted := q.newPastGate(), q.drafted()
 	o.Replaced = search.NewIDSet(drafted)
-	run, e := q.Start(o), q.newEvaluation()
+	e := q.newEvaluation()
+	o.HasOffers = q.allOffers && slices.Contains(e.isOffered, true)
+	run := q.Start(o)
+
 	if cache, ok := cacheOf(v); ok && q.selection.Cacheable() && !stale {
 		done, err := e.load(cache, run.Needs())
 		if err != nil {
@@ -126,9 +131,11 @@ func (q *query) namedObjects() (ids []urn.ID, named bool) {
 
 func (q *query) newEvaluation() *evaluation {
 	n := len(q.selection.Sources())
-	e := &evaluation{query: q, tables: make([]*search.Table, n), accepted: make([]int, 0, n)}
+	e := &evaluation{query: q, tables: make([]*search.Table, n), accepted: make([]int, 0, n), isOffered: make([]bool, n)}
+
 	for i := range n {
-		if !q.allOffers && q.selection.IsOffered(i) {
+		e.isOffered[i] = q.selection.IsOffered(i)
+		if !q.allOffers && e.isOffered[i] {
 			e.offered = append(e.offered, i)
 		} else {
 			e.accepted = append(e.accepted, i)
@@ -196,7 +203,7 @@ func (e *evaluation) inputs(positions []int) []search.Input {
 	inputs := make([]search.Input, 0, len(positions))
 	for _, at := range positions {
 		if e.tables[at] != nil {
-			inputs = append(inputs, search.Input{Table: e.tables[at], Source: at})
+			inputs = append(inputs, search.Input{Table: e.tables[at], Source: at, IsOffered: e.isOffered[at]})
 		}
 	}
 

@@ -215,6 +215,8 @@ type Matched struct {
 	Headers []*Header
 	Walked
 	Examination
+	// OffersOmitted is as in op.Page.
+	OffersOmitted bool
 }
 
 // Matching returns up to limit objects that a list selects, in the order of their IDs. If IDs are given, it looks only
@@ -240,6 +242,7 @@ func Matching(v *op.View, in ListInput, after urn.ID, limit int, only ...urn.ID)
 		return out, err
 	}
 
+	out.OffersOmitted = q.offersOmitted
 	out.Examination, err = in.examine(v, &q.Query, nil)
 
 	return out, err
@@ -254,6 +257,11 @@ func (q *query) matching(after urn.ID, limit int) (all []*Header, next urn.ID, e
 	}
 
 	found, err := q.run(o)
+	if err == nil && found.Incomplete && q.HasSteps() { // one object exceeds their limit, and it may be a stranger's
+		q.allOffers = false
+		found, err = q.run(o)
+	}
+
 	if err != nil {
 		return nil, "", err
 	}

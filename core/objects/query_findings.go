@@ -53,7 +53,7 @@ func (in *ListInput) examine(v *op.View, q *search.Query, further []search.Menti
 	}
 
 	q = cmp.Or(q, &search.Query{})
-	all, compared := state.Wired[Wiring](v).ExamineQuery(v, in, slices.Concat(q.Mentions(), further))
+	all, omitted := state.Wired[Wiring](v).ExamineQuery(v, in, slices.Concat(q.Mentions(), further))
 	for _, m := range q.Mistakes() {
 		all = append(all, op.GuardFinding{Code: m.Code, Pointer: "/" + m.Parameter, Detail: m.Detail, Fix: m.Fix})
 	}
@@ -65,8 +65,8 @@ func (in *ListInput) examine(v *op.View, q *search.Query, further []search.Menti
 		return Examination{}, refusedAsStrict(all)
 	case len(all) > 0:
 		return Examination{all, cmp.Or(q.Warning(), all[0].Warning())}, nil
-	case in.Strict && !compared:
-		return Examination{warning: notCompared}, nil
+	case in.Strict && omitted != "":
+		return Examination{warning: "strict has not compared the query with contracts, because " + omitted}, nil
 	}
 
 	return Examination{warning: q.SkippedTimes()}, nil
@@ -80,9 +80,6 @@ func firstMistake(q *search.Query) string {
 
 	return q.SkippedTimes()
 }
-
-const notCompared = "strict has not compared the query with contracts, because your key may not read them; " +
-	"give it the permission scope contract.get"
 
 // refusedAsStrict is op.RefusedAsStrict for the parameters of a query.
 func refusedAsStrict(all []op.GuardFinding) *fault.Fault {

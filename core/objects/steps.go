@@ -5,6 +5,7 @@ import (
 
 	"github.com/weir-store/weir/core/objects/search"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -166,6 +167,11 @@ func (s *stepReader) countSingle(t target) {
 	}
 
 	s.count(reads)
+
+	if t.IsFile() { // the policy for the type of its object covers it
+		reads.typ = state.OrZero(Find(s.v.Now, t.ParentID)).Type
+		s.count(reads)
+	}
 }
 
 func (s *stepReader) count(one targetReads) {

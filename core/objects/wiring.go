@@ -52,8 +52,8 @@ type Wiring struct {
 	Inherits func(v state.View, typ string) bool
 	// ThroughWarning returns the warning for a list with through, of a type or of all; empty if it needs none.
 	ThroughWarning func(v state.View, typ string) string
-	// ExamineQuery compares the paths of a list with the contracts. compared is false if the caller may read none.
-	ExamineQuery func(v *op.View, in *ListInput, mentions []search.Mention) (_ []op.GuardFinding, compared bool)
+	// ExamineQuery compares the paths of a list with the contracts. omitted is the reason if it leaves some out.
+	ExamineQuery func(v *op.View, in *ListInput, mentions []search.Mention) (_ []op.GuardFinding, omitted string)
 	// OrgOfKey returns the organization whose imports a key seals.
 	OrgOfKey func(v state.View, ref string) urn.ID
 }

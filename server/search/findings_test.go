@@ -66,6 +66,7 @@ func TestQueriesAreComparedWithTheirContracts(t *testing.T) {
 		{"filter", "data.title = 'a' AND data.total BETWEEN 1 AND 2 AND data.tags LIKE 'a%' AND data.extra.x = 1", ""},
 		{"filter", "data.artist_id->data.name = data.title OR data.status IN ('open') OR data.total IS NULL", ""},
 		{"filter", "id IN (SELECT data.album FROM review) AND data.artist_id IN (SELECT id FROM artist)", ""},
+		{"filter", "data.artist_id->id = null OR data.title IN ('2024/05/report.pdf', '2027.3.1', '2027')", ""},
 		{"filter", "data.titel = 'a'", "path-undeclared /filter: write data.title"},
 		{"filter", "data.year IS NULL", "path-undeclared /filter"},
 		{"filter", "data.total > '10'", "value-impossible /filter"},
@@ -120,6 +121,8 @@ func TestFindingsUseOnlyContractsThatTheCallerReads(t *testing.T) {
 		t.Fatalf("failed to set the contract of the organization: %v", err)
 	}
 
+	s.must(bob, "org.add_member", input{"id": org, "usr_id": ann, "role": "editor"}) // only an offer
+
 	for as, want := range map[urn.ID]int{bob: 1, ann: 0} {
 		got, err := s.examine(as, input{"type": "deal", "filter": "data.amont > 1"})
 		if err != nil || len(got.Findings) != want {
@@ -127,7 +130,23 @@ func TestFindingsUseOnlyContractsThatTheCallerReads(t *testing.T) {
 		}
 	}
 
-	got, err := s.examine(s.keyFor("object.list"), input{"type": "album", "filter": "data.titel = 'a'", "strict": true})
+	personal := op.Call{Op: "object.create", Trace: op.Trace{OrgID: op.Personal}}
+	if err := s.try(t.Context(), bob, personal, input{"type": "deal", "data": input{"price": 2}}, nil); err != nil {
+		t.Fatalf("failed to create a personal object: %v", err)
+	}
+
+	if got, err := s.examine(bob, input{"type": "deal", "filter": "data.price > 1"}); err != nil || got.Findings != nil {
+		t.Errorf("a query of personal objects got the findings %q, %v, want none", got, err)
+	}
+
+	scope := s.must(root, "scope.create", input{"name": "public"}).ID
+	s.must(root, "scope.update", input{"id": scope, "public": input{"read": "anyone"}})
+	got, err := s.examine("", input{"type": "album", "scope_id": scope, "filter": "data.titel = 'a'"})
+	if err != nil || got.Findings != nil {
+		t.Errorf("a visitor got the findings %q, %v, want none", got, err)
+	}
+
+	got, err = s.examine(s.keyFor("object.list"), input{"type": "album", "filter": "data.titel = 'a'", "strict": true})
 	if err != nil || got.Findings != nil || !strings.Contains(got.Warning, "contract.get") {
 		t.Errorf("a key without contracts got %+v, %v, want only a warning that names the permission scope", got, err)
 	}
@@ -169,6 +188,11 @@ func TestTimesThatCompareAsTextsAreFound(t *testing.T) {
 		if err != nil || strings.HasPrefix(got.String(), "time-as-text /filter") != want {
 			t.Errorf("%s has the findings %q, %v, want time-as-text: %t", filter, got, err, want)
 		}
+	}
+
+	export := input{"filter": "data.rfc >= '2027-03-01'", "strict": true}
+	if err := s.try(t.Context(), ann, op.Call{Op: "object.export"}, export, nil); err != nil {
+		t.Errorf("a strict export beside an offer with another spelling returned %v, want no error", err)
 	}
 
 	for _, filter := range []string{"data.rfc >= '2027-03-01'", "created_at >= '2027-03-01'"} {

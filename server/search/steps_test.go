@@ -66,6 +66,11 @@ func TestStepsFollowRenamedReferences(t *testing.T) {
 	if want := `"Queen":2`; got != want {
 		t.Errorf("the groups are %s, want %s", got, want)
 	}
+
+	found, err := s.examine(ann, input{"filter": "data.new->data.name = 'Queen'"})
+	if err != nil || !strings.HasPrefix(found.String(), "type-needed") {
+		t.Errorf("a query without a type has the findings %q, %v, want type-needed", found, err)
+	}
 }
 
 func TestSumsReportHiddenSteps(t *testing.T) {
@@ -138,18 +143,25 @@ func TestWideObjectsOfStrangersFailNoQuery(t *testing.T) {
 		numbers[i] = i
 	}
 
-	wide := s.create(bob, "book", input{"pages": targets, "a": numbers, "b": numbers})
+	wide := s.create(bob, "book", input{"pages": targets, "a": numbers, "b": numbers, "c": text})
 	s.create(ann, "book", input{"pages": targets[:2], "a": 1, "b": 2})
 	s.must(bob, "object.transfer", input{"id": wide, "owner_id": ann})
 
 	queries := []input{
 		{"type": "book", "filter": "data.pages->data.text != 'a'"},
 		{"type": "book", "group_by": "data.a,data.b"},
+		{"type": "book", "group_by": "data.a,data.c"},
 	}
 	for _, in := range queries {
 		if got := s.count(ann, in); got.Count != 1 || !got.Complete || !got.OffersOmitted {
 			t.Errorf("%v with an offer returned %+v, want one object and offers_omitted", in, got)
 		}
+	}
+
+	var exported op.Page[struct{}]
+	err := s.try(t.Context(), ann, op.Call{Op: "object.export"}, queries[0], &exported)
+	if err != nil || len(exported.Items) != 1 || !exported.OffersOmitted {
+		t.Errorf("the export with an offer returned %+v, %v, want one object and offers_omitted", exported, err)
 	}
 
 	s.must(ann, "offer.accept", input{"id": wide})

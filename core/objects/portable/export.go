@@ -141,6 +141,7 @@ func exportPage(v *op.View, in *ExportInput, at position) (op.Page[ExportedVersi
 	}
 
 	page.Warning = objects.DeniedWarning(page.Denied)
+	page.OffersOmitted = found.OffersOmitted
 
 	return objects.WithExamination(page, found.Examination), nil
 }

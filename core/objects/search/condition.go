@@ -62,8 +62,10 @@ type cells struct {
 	// derived and steps belong to the query.
 	derived []*derivation
 	steps   *stepper
-	// areOptional reports that the objects must not fail the query; see Run.Try.
-	areOptional bool
+	// spend is Run.spend; nil without a run.
+	spend func(work int)
+	// hasOffers reports that the object may be offered, so that it must cause no finding.
+	hasOffers bool
 }
 
 // at returns the value that the query reads at a path.
@@ -110,8 +112,8 @@ func (c *condition) evalComparison(row *cells) verdict {
 		return c.evalPaths(v, row.at(c.other), row)
 	}
 
-	for _, check := range c.checks {
-		check.note(v, row)
+	for i := 0; i < len(c.checks) && !row.hasOffers; i++ {
+		c.checks[i].note(v)
 	}
 
 	return c.evalValue(v, row)

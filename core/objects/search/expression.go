@@ -114,7 +114,7 @@ func (d *derivation) of(row *cells) Value {
 		return d.to
 	}
 
-	to := row.steps.follow(d.steps, from, &row.meter)
+	to := row.steps.follow(d.steps, from, row)
 	if d.isTime {
 		to = d.times(to, row)
 	}

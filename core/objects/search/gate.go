@@ -32,6 +32,8 @@ type Gate interface {
 type Input struct {
 	Table  *Table
 	Source int
+	// IsOffered reports that the caller reads the objects only by offers.
+	IsOffered bool
 }
 
 // Row is a row of a table with all of its values, including hidden ones.

@@ -13,8 +13,8 @@ import (
 const (
 	// maxGroupKeys is the number of paths in group_by.
 	maxGroupKeys = 2
-	// maxPairs is the number of groups that one object can be in, if both paths have lists.
-	maxPairs = 100_000
+	// maxPairBytes is the size of the groups that one object can be in. That is about 100,000 pairs of short values.
+	maxPairBytes = 16 << 20
 )
 
 // groupKey is an entry of group_by.
@@ -119,6 +119,7 @@ func (t *Tally) addToPair(first, second Value) {
 		t.addToGroup(first)
 	default:
 		t.pair = append(appendEscaped(t.pair[:0], nullLast(first)), nullLast(second)...)
+		t.work += len(t.pair) / bytesPerWork
 		t.addToGroup(t.pair)
 	}
 }
@@ -151,9 +152,16 @@ func (t *Tally) valuesOf(g *group) []Value {
 	return values
 }
 
-// pairsOf returns the number of groups of an object with some selected values, if two lists are grouped; otherwise 0.
-func (q *Query) pairsOf(selected []Value) int {
-	if q.pair == nil || selected[q.pair[0]].tag() != tagList || selected[q.pair[1]].tag() != tagList {
+// pairBytes returns the size of the groups of an object with some selected values, if one of two keys is a list;
+// otherwise 0.
+func (q *Query) pairBytes(selected []Value) int {
+	if q.pair == nil {
+		return 0
+	}
+
+	first := selected[q.pair[0]]
+	second := selected[q.pair[1]]
+	if first.tag() != tagList && second.tag() != tagList {
 		return 0
 	}
 
@@ -165,7 +173,7 @@ func (q *Query) pairsOf(selected []Value) int {
 		return n
 	}
 
-	return length(selected[q.pair[0]]) * length(selected[q.pair[1]])
+	return length(first)*(len(second)+groupBytes*length(second)) + length(second)*len(first)
 }
 
 // groupTerm is a term in the order of groups: a measure, a key, or else the count.

@@ -43,6 +43,10 @@ func (p *parser) valueFor(c *condition, left expression, x literal) Value {
 		v = p.timeIn(x)
 	}
 
+	if v == nil && left.route.HasSteps() { // it matches a missing target
+		return nil
+	}
+
 	switch name := left.route.Last().withoutOld()[0]; name {
 	case Data:
 		if !left.isTime {

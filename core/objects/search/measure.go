@@ -59,6 +59,9 @@ const (
 	decimalBytes   = 512
 )
 
+// bytesPerWork is the number of bytes that one unit of work compares or copies.
+const bytesPerWork = 32
+
 // Measure adds a function of some expressions, with commas between them.
 func (t *Tally) Measure(function Function, paths string) *fault.Fault {
 	s := newScanner(paths, string(function))
@@ -152,7 +155,7 @@ func (s *summary) add(in *input) (work, grown int) {
 	if bytes.Compare(in.value, s.greatest) > 0 {
 		s.greatest = append(s.greatest[:0], in.value...)
 	}
-	const bytesPerWork = 32
+
 	return work + len(in.value)/bytesPerWork, grown + cap(s.least) + cap(s.greatest) - before
 }
 

@@ -96,7 +96,7 @@ func (q *Query) SkippedTimes() string {
 		}
 	}
 
-	return ""
+	return q.skippedTimes
 }
 
 // RelatedTypes returns the types of the subqueries and of the referrers in the order. hasSteps reports steps, which can

@@ -42,6 +42,8 @@ type Query struct {
 	checks, allChecks []*textCheck
 	mentions          []Mention
 	mistakes          []Mistake
+	// skippedTimes is the result of SkippedTimes for a subquery.
+	skippedTimes string
 }
 
 type orderTerm struct {

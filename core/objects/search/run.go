@@ -63,6 +63,8 @@ type Options struct {
 	Read func(ID) *Document
 	// Replaced, unless nil, has the objects whose rows do not count. The caller passes them to Add.
 	Replaced *IDSet
+	// HasOffers reports that offered objects are among those of Evaluate.
+	HasOffers bool
 	// Yield, unless nil, is called about every 100 µs, and lets other calls compute.
 	Yield func()
 }
@@ -79,6 +81,8 @@ func newRun(q *Query, o Options, p *plan) *Run {
 	r.excess = -maxExcess
 	r.row.derived = q.derived
 	r.row.steps = q.steps
+	r.row.spend = r.spend
+	r.row.hasOffers = o.HasOffers
 
 	return r
 }
@@ -256,7 +260,7 @@ func (r *Run) match(id ID) {
 			r.excess -= excessPerByte * len(v)
 		}
 
-		if r.pairsOf(r.values) > maxPairs {
+		if r.pairBytes(r.values) > maxPairBytes {
 			r.exhausted = true
 			return
 		}
@@ -297,12 +301,12 @@ func (r *Run) addApart(add func(*Run), budget int) (spent int, added bool) {
 	var values []Value
 	trial.Collect = func(id ID, selected []Value) int {
 		ids, values = append(ids, id), append(values, selected...)
-		trial.spent += workOfKeeping(selected) + workPerNewGroup*r.pairsOf(selected)
+		trial.spend(workOfKeeping(selected) + workPerByte*r.pairBytes(selected))
 		return 0
 	}
 	r.found.sort()
 	trial.budget = budget
-	trial.row.areOptional = true
+	trial.row.hasOffers = true
 	trial.found.limit = r.found.limit
 	trial.Evaluate(add)
 

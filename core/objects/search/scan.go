@@ -33,6 +33,10 @@ func (r *Run) Scan(inputs []Input, gate Gate) {
 			r.Add(c.ID)
 		}
 		for i := 0; i < len(in.Table.parts) && !r.exhausted; i++ {
+			if !in.IsOffered {
+				r.checkBlock(&in.Table.parts[i], in.Source)
+			}
+
 			r.scanBlock(&in.Table.parts[i], in.Source)
 		}
 	}
@@ -54,9 +58,11 @@ func (r *Run) ScanOnce(ids iter.Seq[ID], source int, gate Gate, read func(ID) *D
 		for t.Missing(r.plan.needs) > 0 {
 			t = t.With(t.Fill(r.plan.needs, Filling{Read: read, Spend: func(cost int) { r.spend(cost * workPerHeader) }}))
 		}
-		r.Scan([]Input{{t, source}}, gate)
+
+		r.Scan([]Input{{Table: t, Source: source}}, gate)
 		some = some[:0]
 	}
+
 	for id := range ids {
 		some = append(some, id)
 		if len(some) == rows {
@@ -76,8 +82,6 @@ func (r *Run) scanBlock(p *part, source int) {
 	if plain {
 		r.excess -= excessPerRow * p.live
 	}
-
-	r.checkBlock(p, source)
 	if r.pagesByID() || plain && r.plan.order != nil {
 		r.addWalk(&walk{part: p, source: source, plain: plain})
 		return

@@ -69,22 +69,22 @@ func (q *Query) StepBytes() int { return q.steps.bytes }
 
 // follow returns the value to which some steps lead from a reference, or the list of them for a list. If that is too
 // large, it exhausts the run.
-func (s *stepper) follow(steps []*Step, reference Value, m *meter) Value {
+func (s *stepper) follow(steps []*Step, reference Value, row *cells) Value {
 	if len(steps) == 0 {
 		return reference
 	}
 
 	if reference.tag() != tagList {
-		return s.followOne(steps, reference, m)
+		return s.followOne(steps, reference, row)
 	}
 
 	var all []Value
 	size := 0
 	for e := range reference.elements() {
-		reached := s.followOne(steps, e, m)
+		reached := s.followOne(steps, e, row)
 		size += len(reached)
-		if size > maxReachedBytes || m.exhausted {
-			m.exhausted = true
+		if size > maxReachedBytes || row.meter.exhausted {
+			row.meter.exhausted = true
 			return nil
 		}
 
@@ -93,27 +93,27 @@ func (s *stepper) follow(steps []*Step, reference Value, m *meter) Value {
 		}
 	}
 
-	m.spent += size + workPerValue*len(all)
+	row.spend(size + workPerValue*len(all))
 
 	return listOf(all)
 }
 
-func (s *stepper) followOne(steps []*Step, reference Value, m *meter) Value {
+func (s *stepper) followOne(steps []*Step, reference Value, row *cells) Value {
 	id, ok := reference.objectID()
 	if !ok {
 		return nil
 	}
 
 	step := steps[0]
-	m.spent += workPerLookup
+	row.spend(workPerLookup)
 	if v, known := s.known[step][id]; known {
 		return v
 	}
 
 	v, work := s.targets.Value(step, id)
-	m.spent += work
-	v = s.follow(steps[1:], v, m)
-	if !m.exhausted {
+	row.spend(work)
+	v = s.follow(steps[1:], v, row)
+	if !row.meter.exhausted {
 		s.keep(step, id, v)
 	}
 

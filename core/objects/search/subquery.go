@@ -1,6 +1,7 @@
 package search
 
 import (
+	"cmp"
 	"maps"
 	"math"
 	"slices"
@@ -147,6 +148,8 @@ func (q *Query) Resolve(run func(*Subquery) error) error {
 		if err := run(s); err != nil {
 			return err
 		}
+
+		q.skippedTimes = cmp.Or(q.skippedTimes, s.SkippedTimes())
 		for _, value := range slices.Sorted(maps.Keys(s.values)) {
 			conditions[i].values = append(conditions[i].values, Value(value))
 		}

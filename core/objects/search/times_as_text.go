@@ -3,6 +3,7 @@ package search
 import (
 	"bytes"
 	"fmt"
+	"time"
 )
 
 // Without time(), a literal and a value compare as times only if both are in RFC 3339. Other dates and times compare
@@ -87,19 +88,21 @@ type textCheck struct {
 
 // checkAsText notes a literal that is compared with the data without time(), if it looks like a date or a time.
 func (p *parser) checkAsText(c *condition, x literal) {
-	if p.withoutSubqueries { // only queries have findings
+	if p.withoutSubqueries || x.value.tag() != tagText { // only queries have findings
 		return
 	}
 
 	check := &textCheck{path: c.path, name: p.query.nameOf(c.path), literal: x.text, wrong: slashSpelling}
 	isBoundary := c.op == less || c.op == greater|equal || (c.op == between && len(c.values) == 0)
 
+	_, form := readTimeIn(string(x.value[1:]), time.UTC)
+
 	switch spelling := x.value.spelling(); {
-	case spelling == 0 && !x.value.isMonth():
+	case form < monthForm, spelling == 0 && form == dayForm: // such as the version 2027.3.1
 		return
 	case spelling == normalSpelling:
 		check.wrong |= dateSpelling | localSpelling | zonedSpelling
-	case spelling > normalSpelling:
+	case spelling != dateSpelling && form != monthForm:
 		p.root.addMistake(check.mistake("is not in RFC 3339, so it is compared with %s as a text"))
 		return
 	case !isBoundary:
@@ -118,12 +121,6 @@ func (p *parser) checkAsText(c *condition, x literal) {
 	c.checks = append(c.checks, check)
 	p.query.checks = append(p.query.checks, check)
 	p.root.allChecks = append(p.root.allChecks, check)
-}
-
-func (v Value) isMonth() bool {
-	_, form := readTime(string(v[min(len(v), 1):]))
-
-	return v.tag() == tagText && form == monthForm
 }
 
 // mistake returns the mistake with a problem, whose format takes the path.
@@ -151,17 +148,13 @@ func (c *textCheck) result() (Mistake, bool) {
 	return m, true
 }
 
-// note looks at a value of an object. Objects that are only offered cause no finding, since strict would refuse it.
-func (c *textCheck) note(v Value, row *cells) {
-	if !row.areOptional {
-		c.found |= v.spellings() & c.wrong
-	}
-}
+// note looks at a value of an object. That must not be offered, or a stranger could make a strict query fail.
+func (c *textCheck) note(v Value) { c.found |= v.spellings() & c.wrong }
 
 // checkBlock looks for the wrong spellings in a block, since an index can skip exactly the rows that have them.
 func (r *Run) checkBlock(p *part, source int) {
 	for _, check := range r.checks {
-		if check.found != 0 || r.row.areOptional || r.isDerived(check.path) {
+		if check.found != 0 || r.isDerived(check.path) {
 			continue
 		}
 
@@ -182,6 +175,6 @@ func (r *Run) checkBlock(p *part, source int) {
 func (r *Run) checkRow(check *textCheck, n int) {
 	how, mask := r.at.admit(n)
 	if how == Cached || (how == Masked && !r.paths[check.path].isHiddenBy(mask)) {
-		check.note(r.at.At(check.path), &r.row)
+		check.note(r.at.At(check.path))
 	}
 }
