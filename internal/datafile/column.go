@@ -1,12 +1,15 @@
 package datafile
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/weir-store/weir/core/canon"
 )
@@ -54,6 +57,13 @@ type Column struct {
 	raw     bool
 	// commas reports whether the file may have decimal commas.
 	commas bool
+	// zone is nil if no option names one.
+	zone    *time.Location
+	details Details
+	// inSheet reports whether the cells are from a workbook, and hasChosenPath whether an option has set the path.
+	inSheet, hasChosenPath bool
+	// mixed are the kinds that the cells have one by one; see FollowEach.
+	mixed []Kind
 	// position is the index of the column's cells in their rows.
 	position int
 	seen     census
@@ -65,6 +75,12 @@ type Column struct {
 
 // Position returns the position of the column in the header, from 1.
 func (c *Column) Position() int { return c.position + 1 }
+
+// IsChosen reports whether an option has set the path or the kind.
+func (c *Column) IsChosen() bool { return c.hasChosenPath || c.Source == FromOption }
+
+// HasChosenPath reports whether an option has set the path.
+func (c *Column) HasChosenPath() bool { return c.hasChosenPath }
 
 // Pointer returns the JSON Pointer of the column's value in an item of object.import.
 func (c *Column) Pointer() string {
@@ -85,7 +101,13 @@ var (
 )
 
 // number returns a cell as a JSON number, if it is one with this decimal separator. Without a separator it must be written as in JSON.
+// A fraction may lack the zero before its separator.
 func number(cell, decimal string) (string, bool) {
+	unsigned := strings.TrimPrefix(cell, "-")
+	if len(unsigned) > 1 && unsigned[:1] == cmp.Or(decimal, ".") {
+		cell = cell[:len(cell)-len(unsigned)] + "0" + unsigned
+	}
+
 	switch {
 	case cell == "" || cell[0] != '-' && !isDigit(rune(cell[0])):
 		return "", false
@@ -130,6 +152,13 @@ func (c *Column) appendValue(b []byte, cell string) ([]byte, error) {
 	if bare := trimmed(cell); c.Source == fromObjects && bare != "" && c.kindOf(bare) != c.Kind {
 		return c.appendAs(b, cell, Text)
 	}
+
+	if c.mixed != nil && c.Kind == Text {
+		if kind := c.kindOf(cell); slices.Contains(c.mixed, kind) && !isLocalNumber(cell) {
+			return c.appendAs(b, cell, kind)
+		}
+	}
+
 	return c.appendAs(b, cell, c.Kind)
 }
 
@@ -138,34 +167,42 @@ func (c *Column) appendAs(b []byte, cell string, kind Kind) ([]byte, error) {
 	if text, marked := unmark(cell); marked && !c.raw {
 		return canon.AppendString(b, text), nil
 	}
-	if kind == Text {
+
+	if kind == Text && !c.hasTimes() {
 		return canon.AppendString(b, cell), nil
 	}
-	if cell = trimmed(cell); cell == "" {
+
+	if cell = trimmed(cell); cell == "" || c.readsAsNull(cell) {
 		return b, nil
 	}
+
 	switch kind {
 	case Number:
-		n, ok := number(cell, c.decimal)
-		if !ok || c.commas && isGrouped(n) {
-			if c.decimal == "" && isNumeric(cell) && strings.ContainsAny(cell, ".,") {
-				return nil, errors.New("is an ambiguous number; use --decimal , or --decimal . to name the decimal separator")
-			}
-			return nil, errors.New("is not a number; write digits without a unit, a plus sign or leading zeros")
-		}
+		n, err := c.readNumber(cell)
 		if len(n) > canon.MaxNumber {
 			return nil, fmt.Errorf("has more than the %d characters that a number can have; round it, or use --column to make it a text", canon.MaxNumber)
 		}
-		return append(b, n...), nil
+
+		return append(b, n...), err
 	case Boolean:
-		if !isBoolean(cell) {
+		value, ok := truthValue(cell)
+		if !ok || (!c.IsDeclared() && !isBoolean(cell)) {
 			return nil, errors.New("is not a boolean; write true or false")
 		}
-		return append(b, strings.ToLower(cell)...), nil
+
+		return strconv.AppendBool(b, value), nil
+	case Text:
+		text, err := c.readTime(cell)
+		return canon.AppendString(b, text), err
 	case DayFirst, MonthFirst:
 		date, err := isoDate(cell, kind)
+		if err == nil && c.hasTimes() {
+			date, err = c.readTime(date)
+		}
+
 		return canon.AppendString(b, date), err
 	}
+
 	value, err := canonical([]byte(cell))
 	return append(b, value...), err
 }

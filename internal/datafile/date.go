@@ -57,6 +57,8 @@ type dateCensus struct {
 	// first is one of them. dayFirst and monthFirst are dates that can be read in only that way.
 	first, dayFirst, monthFirst sighting
 	hasShortYears               bool
+	// mayBeMonthFirst reports whether a date has a form in which some countries begin with the month.
+	mayBeMonthFirst bool
 }
 
 // observe counts a trimmed cell if it is such a date.
@@ -78,7 +80,9 @@ func (d *dateCensus) observe(line int, cell string) {
 	case !fits(asDayFirst):
 		d.monthFirst.see(line, cell)
 	}
+
 	d.cells++
+	d.mayBeMonthFirst = d.mayBeMonthFirst || strings.ContainsAny(cell[:len("31.")], "/-")
 	d.first.see(line, cell)
 	d.hasShortYears = d.hasShortYears || errors.Is(asDayFirst, errShortYear) || errors.Is(asMonthFirst, errShortYear)
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/weir-store/weir/core/canon"
@@ -13,8 +14,8 @@ import (
 type Row struct {
 	Line int
 	// Err is the reason why the row cannot be used.
-	Err   error
-	cells []string
+	Err error
+	row
 }
 
 // Has reports whether the row has a cell, even an empty one, for a column.
@@ -28,14 +29,21 @@ func (r Row) Cell(c *Column) string {
 	return r.cells[c.position]
 }
 
+// HasLineBreak reports whether a cell of the row has several lines.
+func (r Row) HasLineBreak() bool {
+	return slices.ContainsFunc(r.cells, func(cell string) bool { return strings.Contains(cell, "\n") })
+}
+
+// DataOf returns the data of the current row of EachRow; nil if it has an error.
+func (f *File) DataOf(r Row) []byte {
+	data, _ := f.table.object(r.row, nil) // Each reports the error
+	return data
+}
+
 // EachRow calls fn with each row of a table, until it returns an error.
 func (f *File) EachRow(fn func(Row) error) error {
-	l, err := f.text.open()
-	if err != nil {
-		return err
-	}
-	_, err = f.table.rows(l, func(x row) error {
-		return fn(Row{Line: x.line, Err: f.table.checkNames(x), cells: x.cells})
+	_, err := f.table.rows(f.text, func(x row) error {
+		return fn(Row{Line: x.line, Err: f.table.checkCells(x), row: x})
 	})
 	return err
 }

@@ -39,8 +39,8 @@ var marks = []struct {
 
 // foreign are the beginnings of files that cannot be imported.
 var foreign = []struct{ prefix, problem string }{
-	{"PK\x03\x04", "is an XLSX, ODS or ZIP file; save the sheet as CSV, or unpack the archive"},
-	{"\xD0\xCF\x11\xE0", "is an XLS file; save the sheet as CSV"},
+	{zipMagic, "is a compressed workbook or archive; decompress it"},
+	{"\xD0\xCF\x11\xE0", "is an XLS file, or has a password; save it as XLSX without one, or save the sheet as CSV"},
 	{"PAR1\x15", "is a Parquet file; save the table as CSV"},
 	{"\x28\xB5\x2F\xFD", "is compressed with zstd; decompress it"},
 	{"\xFD7zXZ", "is compressed with xz; decompress it"},
@@ -55,6 +55,8 @@ type text struct {
 	encoding encoding.Encoding
 	// guess is the first byte above 127 of a file that is presumed to be Windows-1252.
 	guess *sighting
+	// sheet has the rows of a workbook, which is not read as a text.
+	sheet *sheet
 }
 
 // sighting is the first occurrence of something in a file; line is 0 if there is none.

@@ -1,5 +1,5 @@
-// Package datafile reads CSV, JSON, JSON Lines and packages of versions as people and spreadsheets save them, and writes CSV and
-// packages. It keeps one record in memory at a time.
+// Package datafile reads CSV, XLSX, JSON, JSON Lines and packages of versions as people and spreadsheets save them,
+// and writes CSV and packages. It keeps one record in memory at a time, or the sheet of a workbook.
 package datafile
 
 import (
@@ -10,9 +10,11 @@ import (
 	"io"
 	"math"
 	"unicode/utf8"
+
+	"github.com/weir-store/weir/core/canon"
 )
 
-// Formats of a file.
+// Formats of a file. The sheet of a workbook is a table like CSV.
 const (
 	CSV     = "csv"
 	JSON    = "json"
@@ -28,9 +30,13 @@ type Limits struct {
 	Record int
 	// Columns is the number of cells in a row, and Rows the number of records.
 	Columns, Rows int
+	// Unpacked is the size in bytes of the parts of a workbook, and of the cells in its sheet.
+	Unpacked int
+	// Reserve, if set, returns when the reader of a workbook may hold a number of bytes in total.
+	Reserve func(bytes int) error
 }
 
-var highestLimits = Limits{Record: maxRecord, Columns: maxColumns, Rows: math.MaxInt}
+var highestLimits = Limits{Record: maxRecord, Columns: maxColumns, Rows: math.MaxInt, Unpacked: 256 << 20}
 
 // ErrTooManyRows is returned for a file with more records than Limits.Rows.
 var ErrTooManyRows = errors.New("has too many rows")
@@ -44,6 +50,10 @@ type Options struct {
 	Columns []string
 	// Raw keeps the apostrophes that mark texts, and NoVerify ignores the checksums of a package.
 	Raw, NoVerify bool
+	// Sheet is the name or the position of a sheet in a workbook.
+	Sheet string
+	// TimeZone is the zone of the times without an offset that a contract requires to have one.
+	TimeZone string
 }
 
 // Record is a row of a table, a JSON object, or a version in a package.
@@ -74,11 +84,16 @@ type File struct {
 	Types []string
 	// Columns are the named columns of a table.
 	Columns []*Column
+	// Sheets are the sheets of a workbook, and Sheet is the one that was read.
+	Sheets []string
+	Sheet  string
 
 	options Options
 	text    *text
 	table   *table
 	notes   []string
+	// reshape changes the data of JSON objects; nil if they stay as they are.
+	reshape func(canon.Value) canon.Value
 }
 
 // Scan parses a whole file. The error states the line, the cause and the fix.
@@ -89,13 +104,23 @@ func Scan(content *io.SectionReader, o Options) (*File, error) {
 // ScanWithin is Scan with lower limits.
 func ScanWithin(content *io.SectionReader, o Options, limits Limits) (*File, error) {
 	f := &File{options: o, text: &text{content: content, limits: limits}}
+	if f.text.isWorkbook() {
+		return f, f.scanWorkbook()
+	}
+
 	if err := f.detectEncoding(); err != nil {
 		return nil, err
 	}
+
+	if o.Sheet != "" {
+		return nil, errors.New("--sheet applies only to an XLSX workbook, and this is a text; omit it")
+	}
+
 	r, err := f.text.open()
 	if err != nil {
 		return nil, err
 	}
+
 	switch {
 	case !startsJSON(r) || o.HeaderLine != 0:
 		f.Format = CSV
@@ -113,15 +138,29 @@ func ScanWithin(content *io.SectionReader, o Options, limits Limits) (*File, err
 
 // Each calls fn with each record, until it returns an error.
 func (f *File) Each(fn func(Record) error) error {
+	if f.Format == CSV {
+		return f.table.each(f.text, fn)
+	}
+
 	r, err := f.text.open()
 	if err != nil {
 		return err
 	}
-	if f.Format == CSV {
-		return f.table.each(r, fn)
+
+	emit := func(record Record) error {
+		if f.reshape != nil && record.Err == nil {
+			data, _ := canon.Parse(record.Data) // it is canonical
+			record.Data = f.reshape(data).Append(nil)
+		}
+
+		return fn(record)
 	}
-	return (&document{options: f.options, emit: fn}).read(r)
+
+	return (&document{options: f.options, emit: emit}).read(r)
 }
+
+// Reshape makes Each pass the objects of a JSON file through a function.
+func (f *File) Reshape(fn func(canon.Value) canon.Value) { f.reshape = fn }
 
 // Notes returns what was guessed or skipped, for the user to check.
 func (f *File) Notes() []string {

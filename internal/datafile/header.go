@@ -78,6 +78,11 @@ var separatorLine = regexp.MustCompile(`^"?(?i:sep)=([^"\r\n])"?[,;\t]*[\r\n]`)
 
 // findHeader returns the separator and the header of a table.
 func (f *File) findHeader() (byte, row, error) {
+	if f.text.sheet != nil {
+		header, err := f.findSheetHeader()
+		return 0, header, err
+	}
+
 	l, err := f.text.open()
 	if err != nil {
 		return 0, row{}, err
@@ -114,19 +119,32 @@ func (f *File) findHeader() (byte, row, error) {
 		}
 		return 0, row{}, best.err
 	}
+
+	if f.options.HeaderLine == 0 {
+		if err := checkFormat(best.rows, withoutTitle(best.rows)[0]); err != nil {
+			return 0, row{}, err
+		}
+	}
+
+	header, err := f.chooseHeader(best.rows)
+
+	return best.separator, header, err
+}
+
+// chooseHeader returns the header among the first rows of a table.
+func (f *File) chooseHeader(first []row) (row, error) {
 	if f.options.HeaderLine != 0 {
-		return best.separator, best.rows[0], nil
+		return first[0], nil
 	}
-	rows := withoutTitle(best.rows)
-	if err := checkFormat(best.rows, rows[0]); err != nil {
-		return 0, row{}, err
-	}
-	if len(rows) < len(best.rows) {
+
+	rows := withoutTitle(first)
+	if len(rows) < len(first) {
 		f.notef("skipped the title above the header in line %d; if that is wrong, use --header-line", rows[0].line)
 	} else if mayBeTitle(rows) {
 		f.notef("line %d is read as the header; if it is a title, use --header-line %d", rows[0].line, rows[1].line)
 	}
-	return best.separator, rows[0], checkHeader(rows[0], rows[1:])
+
+	return rows[0], checkHeader(rows[0], rows[1:])
 }
 
 // withoutTitle skips rows with one value above a header, if a blank row or separators set them apart from a table of one column.

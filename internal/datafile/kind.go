@@ -34,6 +34,14 @@ type census struct {
 	// first has the first cell of each kind, as kindOf returns it.
 	first map[Kind]sighting
 	dates dateCensus
+
+	amounts amountCensus
+	// truths counts the cells that a column of booleans would accept, apart from numbers.
+	truths int
+	// notBoolean is a cell other than true and false, and withoutZone a time without an offset.
+	notBoolean, withoutZone sighting
+	// hasUnquoted reports whether a cell other than NA and NULL is not in quotes, or in a workbook not a text.
+	hasUnquoted, hasNULL bool
 }
 
 // isPlain reports whether a JSON number is unlikely to be a code: it has a fraction or a signed exponent, or is a short integer.
@@ -75,7 +83,7 @@ func isLocalNumber(cell string) bool {
 }
 
 // observe counts a cell. Cells that are marked as text do not affect the kind of the others.
-func (c *Column) observe(line int, cell string) {
+func (c *Column) observe(line int, cell string, isText bool) {
 	if c.Example == "" {
 		c.Example = strings.Clone(cut(cell, 40))
 	}
@@ -84,19 +92,38 @@ func (c *Column) observe(line int, cell string) {
 	}
 	s := &c.seen
 	s.cells++
+	s.hasNULL = s.hasNULL || cell == "NULL"
+	s.hasUnquoted = s.hasUnquoted || (!isText && cell != "NA" && cell != "NULL")
+	if !isBoolean(cell) {
+		s.notBoolean.see(line, cell)
+	}
+
 	if n, ok := number(cell, c.decimal); ok && isPlain(n) {
 		s.plain++
 		s.see(Number, line, cell)
 		if c.decimal == "" && isGrouped(n) {
 			s.grouped.see(line, cell)
+		} else if strings.Contains(n, ".") {
+			s.amounts.onlyPeriod.see(line, cell)
 		}
+
 		return
 	}
+
 	s.other.see(line, cell)
 	if bare := trimmed(cell); bare != "" {
 		s.see(c.kindOf(bare), line, cell)
 		s.dates.observe(line, bare)
+		s.amounts.observe(line, bare)
+		if s.withoutZone.line == 0 && lacksZone(bare) {
+			s.withoutZone.see(line, bare)
+		}
+
+		if _, ok := truthValue(bare); ok {
+			s.truths++
+		}
 	}
+
 	switch {
 	case isBoolean(cell):
 		s.booleans++
@@ -144,12 +171,16 @@ func (c *Column) inferKind(commas bool) {
 	c.Kind, c.Source = Text, fromCells
 	switch s := c.seen; {
 	case s.cells == 0:
+	case s.plain == s.cells && c.hasTypedTexts():
 	case s.plain == s.cells && (!c.commas || s.grouped.line == 0):
 		c.Kind = Number
 	case s.booleans == s.cells:
 		c.Kind = Boolean
 	}
 }
+
+// hasTypedTexts reports whether all cells have the type text in a workbook, so that they are not meant as numbers.
+func (c *Column) hasTypedTexts() bool { return c.inSheet && !c.seen.hasUnquoted }
 
 // IsGuessed reports whether a column has cells, and its kind comes from them.
 func (c *Column) IsGuessed() bool { return c.Source == fromCells && len(c.seen.first) > 0 }
@@ -250,15 +281,37 @@ func (c *Column) Follow(stored *Stored, allowed []Kind) {
 	}
 }
 
+// FollowEach lets each cell of a column of texts have its own kind, if the stored values have several, and
+// that is one of them. An export marks the texts that look like another kind, so it is read as it was stored.
+func (c *Column) FollowEach(stored *Stored) {
+	if !c.IsGuessed() || c.Kind != Text || len(stored.kinds) < 2 || c.HasOnlyTexts() {
+		return
+	}
+
+	c.mixed = stored.kinds
+	c.remark = fmt.Sprintf("column %q has several kinds, as in the stored objects; use --column to set another kind",
+		c.Name)
+}
+
+// HasOnlyJSON reports whether all cells are JSON arrays or objects.
+func (c *Column) HasOnlyJSON() bool { return c.seen.only(Nested) }
+
 // Note explains a kind that the user may not expect; empty for others.
 func (c *Column) Note() string {
 	const ambiguous = "column %q is text, because %q in line %d is ambiguous; to read numbers, use --decimal , or --decimal ."
+	const almost = "column %q is text, because line %d has %q; use --column to set another kind"
+
 	switch s := c.seen; {
+	case c.Kind == Skip:
 	case c.remark != "":
 		return c.remark
+	case c.hasTimes() || (c.IsDeclared() && c.Kind == Number):
+		return c.declaredNote()
 	case c.Source != FromOption && c.Kind == Text && s.dates.cells > s.cells/2:
 		return s.dates.note(c.Name)
 	case c.Source != fromCells || c.Kind != Text || s.cells == 0:
+	case s.plain == s.cells && c.hasTypedTexts():
+		return fmt.Sprintf("column %q is text, as its cells are in the workbook; use --column to set another kind", c.Name)
 	case s.plain == s.cells && s.grouped.line == 0, s.booleans == s.cells:
 		return fmt.Sprintf("column %q is text, because a contract does not allow the kind of its cells", c.Name)
 	case s.plain == s.cells:
@@ -268,7 +321,11 @@ func (c *Column) Note() string {
 	case s.local.line != 0:
 		return fmt.Sprintf(ambiguous, c.Name, s.local.text, s.local.line)
 	case s.plain > 0, s.only(Number):
-		return fmt.Sprintf("column %q is text, because line %d has %q; use --column to set another kind", c.Name, s.other.line, s.other.text)
+		return fmt.Sprintf(almost, c.Name, s.other.line, s.other.text)
+	case s.amounts.unit.line != 0 && s.amounts.unit.line == s.other.line:
+		return fmt.Sprintf(almost, c.Name, s.other.line, s.other.text)
+	case 2*s.booleans >= s.cells, s.truths == s.cells:
+		return fmt.Sprintf(almost, c.Name, s.notBoolean.line, s.notBoolean.text)
 	case s.only(Nested):
 		return fmt.Sprintf("column %q is text; to read its cells as JSON, use --column '%[1]s=:json'", c.Name)
 	}

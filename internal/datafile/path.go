@@ -39,6 +39,77 @@ func Lookup(v canon.Value, path []string) canon.Value {
 	return Lookup(Member(v, path[0]), path[1:])
 }
 
+// Replace returns a copy of a value with the results of fn in place of the values at a path, which steps into lists.
+func Replace(v canon.Value, path []string, fn func(canon.Value) (canon.Value, error)) (_ canon.Value, err error) {
+	switch {
+	case v.Kind == canon.Array:
+		v.Elems = slices.Clone(v.Elems)
+		for i := 0; err == nil && i < len(v.Elems); i++ {
+			v.Elems[i], err = Replace(v.Elems[i], path, fn)
+		}
+
+		return v, err
+	case len(path) == 0:
+		return fn(v)
+	}
+
+	member, ok := v.Get(path[0])
+	if !ok {
+		return v, nil
+	}
+
+	member, err = Replace(member, path[1:], fn)
+
+	return v.With(path[0], member), err
+}
+
+// Without returns an object without the member at a path.
+func Without(object canon.Value, path []string) canon.Value {
+	member, ok := object.Get(path[0])
+	switch {
+	case !ok:
+	case len(path) > 1:
+		return object.With(path[0], Without(member, path[1:]))
+	default:
+		isNamed := func(m canon.Member) bool { return m.Name == path[0] }
+		object.Members = slices.DeleteFunc(slices.Clone(object.Members), isNamed)
+	}
+
+	return object
+}
+
+// HasPath reports whether a record can have a path, which steps into lists. It is true for a file without records.
+func (f *File) HasPath(path []string) (bool, error) {
+	leadsTo := func(c *Column) bool { return c.Kind != Skip && HasPrefix(path, c.Path) }
+	found := f.Count == 0 || slices.ContainsFunc(f.Columns, leadsTo)
+	if found || f.Format == CSV {
+		return found, nil
+	}
+
+	err := f.Each(func(record Record) error {
+		if !found {
+			data, _ := canon.Parse(record.Data) // null if the record has an error
+			found = hasPath(data, path)
+		}
+
+		return nil
+	})
+
+	return found, err
+}
+
+func hasPath(v canon.Value, path []string) bool {
+	if len(path) == 0 {
+		return true
+	}
+
+	if member, ok := v.Get(path[0]); ok {
+		return hasPath(member, path[1:])
+	}
+
+	return slices.ContainsFunc(v.Elems, func(item canon.Value) bool { return hasPath(item, path) })
+}
+
 // HasPrefix reports whether a path is another one, or leads into it.
 func HasPrefix(path, prefix []string) bool {
 	return len(path) >= len(prefix) && slices.Equal(path[:len(prefix)], prefix)

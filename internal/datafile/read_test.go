@@ -51,7 +51,7 @@ func encode(e encoding.Encoding, text string) string {
 	return encoded
 }
 
-func zip(text string) string {
+func gzipped(text string) string {
 	var b bytes.Buffer
 	w := gzip.NewWriter(&b)
 	_, _ = io.WriteString(w, text) // to memory
@@ -70,13 +70,14 @@ func TestOneTableInEveryForm(t *testing.T) {
 		"UTF-8": unicode.UTF8, "UTF-8 with a mark": unicode.UTF8BOM, "Windows-1252": charmap.Windows1252,
 		"UTF-16LE": utf16LE, "UTF-16BE": unicode.UTF16(unicode.BigEndian, unicode.UseBOM),
 	}
+
 	for name, e := range encodings {
 		for _, separator := range []string{",", ";", "\t"} {
 			for _, end := range []string{"\n", "\r\n", "\r"} {
 				for _, top := range []string{"", "sep=|\n", "\n||||\n", "Customers||||\n", "Customers\nMarch\n\n", "\"Customers, March\"||||\n||||\n"} {
 					content := encode(e, strings.NewReplacer("|", separator, "\n", end).Replace(top+table))
 					if top == "" && end == "\n" {
-						content = zip(content)
+						content = gzipped(content)
 					}
 					got, notes := read(t, content, datafile.Options{})
 					if got != want || strings.Contains(notes, `line`) && strings.Contains(notes, `"Jürgen Groß"`) != (e == charmap.Windows1252) {
@@ -195,7 +196,7 @@ var refused = []struct {
 	{"", none, "has no header"},
 	{"PK\x03\x04\x14\x00", none, "save the sheet as CSV"},
 	{"PAR1\x15\x04", none, "Parquet"},
-	{zip("a,b\n1,2\n")[:25], none, "incomplete"},
+	{gzipped("a,b\n1,2\n")[:25], none, "incomplete"},
 	{"a\x00,\x00b\x00", none, "line 1: has a zero byte"},
 	{"a,b\nü,1\n\xFC,2", none, "line 3: is not UTF-8, but line 2 is"},
 	{"\uFEFFa,b\n\xFC,2", none, "line 2: is not valid UTF-8"},

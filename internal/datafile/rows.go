@@ -17,7 +17,15 @@ type row struct {
 	values, width int
 	// gap reports whether a blank row precedes it, and quoted whether its first cell is in quotes.
 	gap, quoted bool
+	// isText reports for each cell whether it is in quotes, or in a workbook has the type text. In a CSV file, it is
+	// valid until the next row is read.
+	isText []bool
+	// faults are the reasons why cells of a workbook have no value, by their index.
+	faults map[int]error
 }
+
+// rowSource returns the rows of a table that are not blank, and then io.EOF.
+type rowSource interface{ read() (row, error) }
 
 // rowReader splits a text into cells. Unlike encoding/csv, it accepts CR as a line end, and accepts a quote inside an unquoted cell
 // without also accepting a quoted cell that never ends.
@@ -30,6 +38,9 @@ type rowReader struct {
 	endsInCR bool
 	text     []byte
 	ends     []int
+	isQuoted []bool
+	// keepsCRLF leaves the line breaks in cells as they are, and sawCRLF reports whether one of them was CRLF.
+	keepsCRLF, sawCRLF bool
 	// count is the number of rows so far, with the blank ones.
 	count int
 }
@@ -47,9 +58,14 @@ func (r *rowReader) read() (row, error) {
 		if r.count-maxSkipped > r.limits.Rows {
 			return x, fmt.Errorf("line %d: more than a million rows are blank or repeat the header; remove them", x.line)
 		}
-		r.text, r.ends = r.text[:0], r.ends[:0]
+
+		r.text = r.text[:0]
+		r.ends = r.ends[:0]
+		r.isQuoted = r.isQuoted[:0]
 		end := r.separator
 		for end == r.separator {
+			r.isQuoted = append(r.isQuoted, false)
+
 			var err error
 			if end, err = r.cell(x.line); err != nil {
 				return x, err
@@ -62,6 +78,7 @@ func (r *rowReader) read() (row, error) {
 		}
 		text, from := string(r.text), 0
 		x.cells = make([]string, len(r.ends))
+		x.isText = r.isQuoted
 		for i, to := range r.ends {
 			x.cells[i], from = text[from:to], to
 			if trimmed(x.cells[i]) != "" {
@@ -93,6 +110,8 @@ func (r *rowReader) cell(line int) (byte, error) {
 			return b, nil
 		case b == '"' && opening:
 			r.text = r.text[:start]
+			r.isQuoted[len(r.ends)] = true
+
 			return r.quoted()
 		}
 		r.text, opening = append(r.text, b), opening && b == ' '
@@ -122,9 +141,12 @@ func (r *rowReader) quoted() (byte, error) {
 		if !ok {
 			return 0, fmt.Errorf("line %d: a quote is opened and never closed; close it, and %s", line, fix)
 		}
-		if b == '\r' && (r.skip("\n") || r.endsInCR) {
+
+		if b == '\r' && !r.keepsCRLF && (r.skip("\n") || r.endsInCR) {
 			b = '\n'
+			r.sawCRLF = true
 		}
+
 		r.text = append(r.text, b)
 	}
 	for {

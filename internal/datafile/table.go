@@ -8,12 +8,13 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 	"unicode/utf8"
 
 	"github.com/weir-store/weir/core/canon"
 )
 
-// table converts the rows of a CSV file to objects.
+// table converts the rows of a CSV file or a sheet to objects.
 type table struct {
 	separator byte
 	header    row
@@ -22,6 +23,11 @@ type table struct {
 	// columns are by position; nil for one without a name.
 	columns []*Column
 	root    member
+	zone    *time.Location
+	// withNULL are the columns that have a cell NULL.
+	withNULL []*Column
+	// hasCRLF reports whether a cell has that line break, and keepsCRLF whether it stays so.
+	hasCRLF, keepsCRLF bool
 }
 
 // member is a member of the objects, from a column or from nested members.
@@ -55,7 +61,14 @@ func (f *File) scanTable() (err error) {
 	if d := f.options.Decimal; d != "" && d != "," && d != "." {
 		return errors.New("--decimal must be a comma or a period")
 	}
+
 	t := &table{}
+	if name := f.options.TimeZone; name != "" {
+		if t.zone, err = time.LoadLocation(name); err != nil || name == "Local" {
+			return fmt.Errorf("--time-zone %.60q is unknown; use a name such as Europe/Berlin or UTC", name)
+		}
+	}
+
 	if t.separator, t.header, err = f.findHeader(); err != nil {
 		return err
 	}
@@ -64,28 +77,25 @@ func (f *File) scanTable() (err error) {
 	}
 	t.padded = t.header.width > 1 && !slices.ContainsFunc(t.header.cells[1:t.header.width], func(name string) bool { return strings.Trim(name, " ") == name })
 	f.table = t
-	if t.padded {
+	if t.padded && f.text.sheet == nil {
 		f.notef("the header has spaces around its names, so the spaces around unquoted cells are removed")
 	}
 	if err := f.nameColumns(); err != nil {
 		return err
 	}
-	l, err := f.text.open()
-	if err != nil {
-		return err
-	}
+
 	var last row
 	var guessed sighting
 	findGuessed(t.header, &guessed)
 	unnamed := make([]int, len(t.columns))
-	repeated, err := t.rows(l, func(x row) error {
+	repeated, err := t.rows(f.text, func(x row) error {
 		last = x
 		findGuessed(x, &guessed)
 		for i, cell := range x.cells[:min(len(x.cells), t.header.width)] {
 			if c := t.columns[i]; c == nil && trimmed(cell) != "" {
 				unnamed[i]++
-			} else if c != nil && x.width <= len(t.columns) {
-				c.observe(x.line, cell)
+			} else if c != nil && x.width <= len(t.columns) && x.faults[i] == nil {
+				c.observe(x.line, cell, x.isText[i])
 			}
 		}
 		return f.countRecord()
@@ -107,8 +117,12 @@ func (f *File) scanTable() (err error) {
 	}
 	commas := t.separator == ';' || slices.ContainsFunc(f.Columns, func(c *Column) bool { return c.seen.comma.line != 0 })
 	for _, c := range f.Columns {
-		c.inferKind(commas)
+		c.inferKind(commas && f.text.sheet == nil)
+		if c.seen.hasNULL {
+			t.withNULL = append(t.withNULL, c)
+		}
 	}
+
 	return err
 }
 
@@ -126,8 +140,12 @@ func (f *File) nameColumns() error {
 	t := f.table
 	t.columns = make([]*Column, len(t.header.cells))
 	column := func(name string) *Column {
-		return &Column{Name: name, Path: ParseName(name), decimal: f.options.Decimal, raw: f.options.Raw}
+		return &Column{
+			Name: name, Path: ParseName(name),
+			decimal: f.options.Decimal, raw: f.options.Raw, zone: t.zone, inSheet: f.text.sheet != nil,
+		}
 	}
+
 	for i, name := range t.header.cells {
 		if !f.options.Raw {
 			name, _ = unmark(name)
@@ -154,26 +172,33 @@ func (f *File) nameColumns() error {
 		}
 		if path != "" {
 			t.columns[at].Path = ParseName(path)
+			t.columns[at].hasChosenPath = true
 		}
+
 		if kind != "" {
 			t.columns[at].Kind, t.columns[at].Source = kind, FromOption
 		}
 	}
-	return f.nestColumns()
+
+	for i, c := range t.columns {
+		if c != nil {
+			c.position = i
+			f.Columns = append(f.Columns, c)
+		}
+	}
+
+	return f.NestColumns()
 }
 
-// nestColumns gives each column its member.
-func (f *File) nestColumns() error {
+// NestColumns gives each column of a table its member. A caller that changes a path or skips a column must call it.
+func (f *File) NestColumns() error {
 	t := f.table
+	t.root = member{}
 	for i, c := range t.columns {
-		if c == nil {
+		if c == nil || c.Kind == Skip {
 			continue
 		}
-		c.position = i
-		f.Columns = append(f.Columns, c)
-		if c.Kind == Skip {
-			continue
-		}
+
 		m := &t.root
 		for _, name := range c.Path {
 			m = m.child(name)
@@ -187,9 +212,23 @@ func (f *File) nestColumns() error {
 }
 
 // rows calls fn with each row below the header. It skips repetitions of the header, and returns the line of the first.
-func (t *table) rows(l *lines, fn func(row) error) (repeated int, _ error) {
-	r := &rowReader{lines: l, separator: t.separator, trim: t.padded}
-	r.seek(t.header.line)
+func (t *table) rows(content *text, fn func(row) error) (repeated int, _ error) {
+	var r rowSource
+	if content.sheet != nil {
+		r = new(sheetRows(content.sheet.from(t.header.line)))
+	} else {
+		l, err := content.open()
+		if err != nil {
+			return 0, err
+		}
+
+		reader := &rowReader{lines: l, separator: t.separator, trim: t.padded, keepsCRLF: t.keepsCRLF}
+		defer func() { t.hasCRLF = t.hasCRLF || reader.sawCRLF }()
+
+		reader.seek(t.header.line)
+		r = reader
+	}
+
 	header, err := r.read()
 	for err == nil {
 		var x row
@@ -208,9 +247,15 @@ func (t *table) rows(l *lines, fn func(row) error) (repeated int, _ error) {
 	return repeated, err
 }
 
-func (t *table) each(l *lines, fn func(Record) error) error {
+// HasCRLF reports whether a cell of a table has CRLF, which becomes LF unless KeepCRLF was called.
+func (f *File) HasCRLF() bool { return f.table != nil && f.table.hasCRLF }
+
+// KeepCRLF leaves the line breaks in the cells of a table as they are.
+func (f *File) KeepCRLF() { f.table.keepsCRLF = true }
+
+func (t *table) each(content *text, fn func(Record) error) error {
 	size := 0
-	_, err := t.rows(l, func(x row) error {
+	_, err := t.rows(content, func(x row) error {
 		data, err := t.object(x, make([]byte, 0, size+size/8))
 		size = len(data)
 		return fn(Record{Line: x.line, Data: data, Err: err})
@@ -218,22 +263,37 @@ func (t *table) each(l *lines, fn func(Record) error) error {
 	return err
 }
 
-// checkNames returns an error if a row has a value in a column without a name.
-func (t *table) checkNames(x row) error {
+// checkCells returns an error if a row has a value in a column without a name, or a cell of a workbook without a value.
+func (t *table) checkCells(x row) error {
 	for i, cell := range x.cells[:x.width] {
-		if (i >= len(t.columns) || t.columns[i] == nil) && trimmed(cell) != "" {
-			return fmt.Errorf("column %d: has a value, but no name in the header; put quotes around cells that contain %q", i+1, t.separator)
+		if i < len(t.columns) && t.columns[i] != nil {
+			if c, err := t.columns[i], x.faults[i]; err != nil && c.Kind != Skip && !c.readsAsNull(cell) {
+				return fmt.Errorf("column %q: %w", c.Name, err)
+			}
+
+			continue
+		}
+
+		switch {
+		case trimmed(cell) == "":
+		case t.separator == 0:
+			return fmt.Errorf("column %d: has a value, but no name in the header; add one, or empty the cell", i+1)
+		default:
+			return fmt.Errorf("column %d: has a value, but no name in the header; put quotes around cells that contain %q",
+				i+1, t.separator)
 		}
 	}
+
 	return nil
 }
 
 // object appends the object of a row.
 func (t *table) object(x row, b []byte) ([]byte, error) {
-	if err := t.checkNames(x); err != nil {
+	if err := t.checkCells(x); err != nil {
 		return nil, err
 	}
-	b, err := t.appendMembers(b, &t.root, x.cells)
+
+	b, err := t.appendMembers(b, &t.root, x)
 	if err != nil {
 		return nil, err
 	}
@@ -244,21 +304,22 @@ func (t *table) object(x row, b []byte) ([]byte, error) {
 }
 
 // appendMembers appends the object of the nested members, or nothing if their cells are empty.
-func (t *table) appendMembers(b []byte, parent *member, cells []string) (_ []byte, err error) {
+func (t *table) appendMembers(b []byte, parent *member, x row) (_ []byte, err error) {
 	start := len(b)
 	for _, m := range parent.members {
 		before := len(b)
 		b = append(canon.AppendString(append(b, ','), m.name), ':')
 		empty := len(b)
-		if b, err = t.appendMembers(b, m, cells); err != nil {
+		if b, err = t.appendMembers(b, m, x); err != nil {
 			return nil, err
 		}
-		if m.at != 0 && m.at <= len(cells) && cells[m.at-1] != "" {
+
+		if m.at != 0 && m.at <= len(x.cells) && x.cells[m.at-1] != "" && !t.isNullText(t.columns[m.at-1], x) {
 			c := t.columns[m.at-1]
 			if len(b) > empty {
 				return nil, fmt.Errorf("column %q: has a value, and so has a column nested in it; give one of them another path with --column", c.Name)
 			}
-			if b, err = c.appendValue(b, cells[m.at-1]); err != nil {
+			if b, err = c.appendValue(b, x.cells[m.at-1]); err != nil {
 				return nil, fmt.Errorf("column %q: %w", c.Name, err)
 			}
 		}

@@ -34,6 +34,7 @@ var (
 		"github.com/santhosh-tekuri/jsonschema/v6",
 		"github.com/sony/gobreaker/v2",
 		"github.com/trustelem/zxcvbn",
+		"github.com/xuri/excelize/v2",
 		"github.com/yuin/goldmark",
 		"go.opentelemetry.io/otel",
 		"go.opentelemetry.io/otel/trace",
