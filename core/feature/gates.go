@@ -518,6 +518,9 @@ const (
 	// ImportDeletion records the deletion of an import that is erased. At earlier levels, it is withdrawn as if by the
 	// partner, but no receipt lists that.
 	ImportDeletion Gate = 13
+	// ImportPlaces reports whether the object that an import finds by its key is in the scope of the import, and tells
+	// a host its owner. At earlier levels, the result of the item has neither.
+	ImportPlaces Gate = 13
 	// ModelKeys adds the field model_key to scopes, rules, roles, contracts and unique constraints. At earlier levels,
 	// it is refused.
 	ModelKeys Gate = 13

@@ -3,6 +3,7 @@ package portable
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/feature"
@@ -54,6 +55,9 @@ type ImportResult struct {
 	Error      *ItemError `json:"error,omitempty" doc:"why the item failed"`
 	HookReason *op.Sealed `json:"reason,omitempty" doc:"if a plugin has refused the item, its reasons; error contains them too"`
 	ConflictID urn.ID     `json:"conflict_id,omitempty" doc:"for an owner of the organization: the object that has the unique values of the item, if its owner is a guest or not an active member"`
+
+	Shared  *bool  `json:"shared,omitempty" doc:"if key has found an object: whether it is shared into scope_id"`
+	OwnerID urn.ID `json:"owner_id,omitempty" doc:"for a host: the other user that owns the object in id or conflict_id"`
 }
 
 // ImportOutput is the output of Import.
@@ -86,6 +90,7 @@ var Import = op.NewCommand(Ops, op.Spec[ImportInput, ImportOutput]{
 	Doc: "A failed item changes nothing and does not stop the others. An item with id replaces the content of that object. With key, an item is merged " +
 		"(RFC 7396) into the object that has its values, and equal data create no version. That object must be your own, or shared into scope_id with " +
 		"the level write or admin; otherwise the item fails with already-exists. All other items create objects. " +
+		"An object that the key finds keeps its owner and its shares. " +
 		"If you cannot read the object with the same key, the status is updated also for equal data. " +
 		"The audit trail records the first denied item of a call, also in a dry run, and each dry run. The operation can't be part of a batch. " +
 		"The whole call fails if an item is for an organization that does not let the caller create objects as a guest. " +
@@ -103,7 +108,11 @@ var Import = op.NewCommand(Ops, op.Spec[ImportInput, ImportOutput]{
 	},
 	Alone: true, // undone items do not count towards the size of a command, so nothing would bound a batch
 	Explain: func(out *ImportOutput) {
-		for _, r := range out.Items {
+		for i, r := range out.Items {
+			if r.Shared != nil && !*r.Shared {
+				out.Items[i].Warning = strings.TrimPrefix(r.Warning+"; "+NotShared, "; ")
+			}
+
 			if r.HookReason != nil {
 				f := fault.New(fault.HookRefused, "%s", r.Error.Detail)
 				*r.HookReason = op.Sealed(f.SetReason(string(*r.HookReason)))

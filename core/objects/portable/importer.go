@@ -34,6 +34,8 @@ type importer struct {
 	denials uint64
 	// trials describe a dry run for the audit trail.
 	trials []trial
+	// found is the object that has the key of the current item; nil if there is none.
+	found *objects.Header
 }
 
 func runImport(tx *op.Tx, in ImportInput) (ImportOutput, error) {
@@ -81,6 +83,8 @@ func runImport(tx *op.Tx, in ImportInput) (ImportOutput, error) {
 func (m *importer) run() error {
 	for i, item := range m.in.Items {
 		state.Charge(m.tx, itemWork)
+		m.found = nil
+
 		var r ImportResult
 		err := m.tx.Attempt(func() (err error) {
 			if r, err = m.write(item); err != nil {
@@ -98,6 +102,11 @@ func (m *importer) run() error {
 				return err
 			}
 		}
+
+		if m.found != nil {
+			m.describePlace(&r, m.found)
+		}
+
 		if m.in.DryRun && m.tx.CreatedID(r.ID) {
 			r.ID = ""
 		}
@@ -158,6 +167,7 @@ func (m *importer) write(item ImportItem) (ImportResult, error) {
 			return ImportResult{}, err
 		}
 		if h, ok := objects.Find(m.tx, holder); ok {
+			m.found = h
 			return m.merge(h, item)
 		}
 	}
