@@ -36,6 +36,9 @@ type schemaWalk struct {
 	steps int
 	// patterns has nil for a pattern that is not in the syntax of RE2.
 	patterns map[string]*regexp.Regexp
+	// assertsFormats and references are from the contract of the schema.
+	assertsFormats bool
+	references     []declaredReference
 }
 
 // maxSteps ends a walk in a schema whose references multiply.

@@ -24,8 +24,14 @@ type Destination struct {
 	// Org is the organization of the objects. It is empty for personal objects, and if only the key names it.
 	Org                urn.ID
 	Scope, Environment urn.ID
-	// Note gets what was guessed or skipped.
+	// MatchColumns gives a column the path of the declared field that it resembles.
+	MatchColumns bool
+	// Note gets what was guessed or skipped, and Warn what is probably a mistake.
 	Note func(string)
+	Warn func(op.GuardFinding)
+
+	// schemas has the contracts of the type that was looked up last.
+	schemas map[string][]*schemaWalk
 }
 
 // IsDenied reports whether a call failed for lack of a permission or a permission scope.
@@ -144,7 +150,21 @@ func (d *Destination) selects(ctx context.Context, o org.Org) bool {
 }
 
 // contracts returns the schemas that apply to the objects of a type.
-func (d *Destination) contracts(ctx context.Context, objectType string) (schemas []*schemaWalk, _ error) {
+func (d *Destination) contracts(ctx context.Context, objectType string) ([]*schemaWalk, error) {
+	schemas, isKnown := d.schemas[objectType]
+	if isKnown {
+		return schemas, nil
+	}
+
+	schemas, err := d.listContracts(ctx, objectType)
+	if err == nil {
+		d.schemas = map[string][]*schemaWalk{objectType: schemas}
+	}
+
+	return schemas, err
+}
+
+func (d *Destination) listContracts(ctx context.Context, objectType string) (schemas []*schemaWalk, _ error) {
 	contracts := func(cursor string) (op.Page[contract.Contract], error) {
 		return contract.List.Call(ctx, d.inOrg(), contract.ListInput{Type: objectType, Paging: op.Paging{Cursor: cursor}})
 	}
@@ -156,10 +176,27 @@ func (d *Destination) contracts(ctx context.Context, objectType string) (schemas
 		if err != nil {
 			return nil, err
 		}
+
 		root, _ := canon.ParseLarge(c.Schema) // the store has parsed it
-		schemas = append(schemas, &schemaWalk{root: root, patterns: map[string]*regexp.Regexp{}})
+		w := &schemaWalk{root: root, patterns: map[string]*regexp.Regexp{}, assertsFormats: c.Formats == "assert"}
+		for _, r := range c.References {
+			w.references = append(w.references, declaredReference{dataPath(r.Path), r.Type})
+		}
+
+		schemas = append(schemas, w)
 	}
+
 	return schemas, nil
+}
+
+// MatchFields compares the names of columns with the declared fields of a type, except those for which isKept is true.
+func (d *Destination) MatchFields(
+	ctx context.Context, objectType string, columns []*datafile.Column, isKept func(*datafile.Column) bool,
+) error {
+	schemas, err := d.contracts(ctx, objectType)
+	d.matchColumns(schemas, columns, isKept)
+
+	return err
 }
 
 // DecideKinds gives the columns their kinds from the contracts of a type, and else from its stored objects. It returns the stored
@@ -176,6 +213,12 @@ func (d *Destination) DecideKinds(ctx context.Context, objectType string, column
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
+
+		if c.Kind == datafile.Skip {
+			continue
+		}
+
+		c.Detail(detailsAt(schemas, c.Path))
 		for _, schema := range schemas {
 			allowed[c] = allowed[c].and(schema.kindsAt(c.Path))
 		}

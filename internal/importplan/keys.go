@@ -60,19 +60,39 @@ func (d *Destination) findKeys(ctx context.Context, file *datafile.File, only, n
 	return all, nil
 }
 
-// KeyNames returns the names of the active unique constraints of a type; none if the caller may not list them.
-func (d *Destination) KeyNames(ctx context.Context, objectType string) ([]string, error) {
+// constraints returns the active unique constraints of a type; none if the caller may not list them.
+func (d *Destination) constraints(ctx context.Context, objectType string) ([]unique.Info, error) {
 	list, err := unique.List.Call(ctx, d.inOrg(), unique.TypeInput{Type: objectType})
 	if err != nil && !IsDenied(err) {
 		return nil, err
 	}
+
+	return slices.DeleteFunc(list.Items, func(c unique.Info) bool { return c.Status != unique.Active }), nil
+}
+
+// KeyNames returns the names of the active unique constraints of a type; none if the caller may not list them.
+func (d *Destination) KeyNames(ctx context.Context, objectType string) ([]string, error) {
+	constraints, err := d.constraints(ctx, objectType)
+
 	names := []string{}
-	for _, c := range list.Items {
-		if c.Status == unique.Active && !slices.Contains(names, c.Name) {
+	for _, c := range constraints {
+		if !slices.Contains(names, c.Name) {
 			names = append(names, c.Name)
 		}
 	}
-	return names, nil
+
+	return names, err
+}
+
+// KeyValues returns a text that is equal for records with the same key; empty if a record has none.
+func (p *Plan) KeyValues(record *datafile.Record) string {
+	return string(p.keyOf(record).values(record.Data))
+}
+
+// IsKeyPerCreator reports whether each creator has keys of their own.
+func (p *Plan) IsKeyPerCreator() bool {
+	k := p.keys[p.objectType]
+	return k != nil && k.Per == "creator"
 }
 
 // keyOf returns the key of a record; nil if it has none.

@@ -33,6 +33,10 @@ const (
 	maxNameBytes = 1 << 30
 	// maxTypes is the number of types in a package whose keys are looked up.
 	maxTypes = 100
+	// maxSheets is the number of sheets that an error lists.
+	maxSheets = 100
+	// maxReferences is the number of references that a contract can have.
+	maxReferences = 16
 )
 
 // The estimates for the memory of a call.
@@ -41,6 +45,8 @@ const (
 	recordMemory = 16 << 20
 	// rowMemory is the size of a row without its texts.
 	rowMemory = 256
+	// reserveStep is the memory that the reader of a workbook gets in advance.
+	reserveStep = 1 << 20
 	// copiesOfText is the number of copies of a text in the output, with the growing buffers of its encoding.
 	copiesOfText = 4
 	// maxDeflateRatio is the highest compression of gzip.
@@ -154,16 +160,32 @@ func (p *parser) parse(ctx context.Context, content *io.SectionReader) error {
 	if err != nil {
 		return err
 	}
+
+	if p.file.Sheet != "" {
+		p.out.Format = "xlsx"
+		p.out.Sheet = p.file.Sheet
+		p.out.Sheets = p.file.Sheets
+	}
+
 	if p.file.HasObjectIDs() {
 		p.note("the column id has IDs of objects, and is imported as data; the objects with these IDs are not updated")
 	}
 	if p.file.Files > 0 {
 		p.note(fmt.Sprintf("files are left out: %d; weir import can import them", p.file.Files))
 	}
-	p.describeColumns()
+
+	if err := p.describeColumns(ctx, plan); err != nil {
+		return err
+	}
+
 	if err := p.readRows(plan); err != nil {
 		return err
 	}
+
+	if err := p.linkRows(ctx, plan); err != nil {
+		return err
+	}
+
 	if len(p.out.Rows) == 0 && p.file.Count > 0 {
 		p.note("the package has no objects of this type; omit the type to import all")
 	}
@@ -181,6 +203,9 @@ func (p *parser) reserve(texts int) error {
 // prepare compares the file with the store.
 func (p *parser) prepare(ctx context.Context) (*importplan.Plan, error) {
 	d := &importplan.Destination{Runner: p.caller, Scope: p.in.ScopeID, Environment: cmp.Or(p.in.EnvironmentID, p.caller.Branch), Note: p.note}
+	d.Warn = p.warn
+	d.MatchColumns = p.in.MatchColumns
+
 	err := d.FindOrg(ctx, p.caller.Org)
 	if err == nil && p.objectType != "" {
 		p.out.Keys, err = d.KeyNames(ctx, p.objectType)
@@ -189,11 +214,28 @@ func (p *parser) prepare(ctx context.Context) (*importplan.Plan, error) {
 		return nil, err
 	}
 	p.out.OrgID = d.Org
-	plan, err := d.Prepare(ctx, p.file, p.objectType, p.in.Key)
-	if e, ok := errors.AsType[*importplan.KeyError](err); ok {
-		return nil, fault.New(fault.ValidationFailed, "%s", withoutFlags(e.Error()))
+	options := importplan.Options{Type: p.objectType, Key: p.in.Key, References: linesOf(p.in.References)}
+	if len(options.References) > maxReferences {
+		return nil, fault.Invalid("/references", "must have at most 16 lines")
 	}
+
+	plan, err := d.Prepare(ctx, p.file, options)
+	_, isOfKey := errors.AsType[*importplan.KeyError](err)
+	_, isOfReference := errors.AsType[*importplan.ReferenceError](err)
+	if _, isOfFile := errors.AsType[*importplan.FileError](err); isOfKey || isOfReference || isOfFile {
+		return nil, invalidFile(err.Error())
+	}
+
 	return plan, err
+}
+
+func linesOf(text string) []string {
+	return strings.FieldsFunc(text, func(c rune) bool { return c == '\n' })
+}
+
+func (p *parser) warn(finding op.GuardFinding) {
+	finding.Fix = withoutFlags(finding.Fix)
+	p.out.Findings = append(p.out.Findings, finding)
 }
 
 func (p *parser) note(text string) { p.out.Notes = append(p.out.Notes, withoutFlags(text)) }
@@ -201,14 +243,37 @@ func (p *parser) note(text string) { p.out.Notes = append(p.out.Notes, withoutFl
 // scan parses the file, and refuses one that the node cannot return as rows.
 func (p *parser) scan(content *io.SectionReader) (err error) {
 	options := datafile.Options{Encoding: p.in.Encoding, Separator: p.in.Separator, Decimal: p.in.Decimal, HeaderLine: p.in.HeaderLine}
-	options.Columns = strings.FieldsFunc(p.in.Columns, func(c rune) bool { return c == '\n' })
+	options.Sheet = p.in.Sheet
+	options.TimeZone = p.in.TimeZone
+	options.Columns = linesOf(p.in.Columns)
 	if len(options.Columns) > maxColumns {
 		return fault.Invalid("/columns", "must have at most 1,000 lines")
 	}
-	p.file, err = datafile.ScanWithin(content, options, datafile.Limits{Record: maxRecord, Columns: maxColumns, Rows: maxRows})
+
+	var refused error
+
+	ofContent := p.held
+	limits := datafile.Limits{Record: maxRecord, Columns: maxColumns, Rows: maxRows, Unpacked: portable.MaxFileBytes}
+	limits.Reserve = func(bytes int) error {
+		bytes += ofContent + recordMemory
+		if bytes > p.held && refused == nil {
+			p.held = bytes + reserveStep
+			refused = cmp.Or(p.caller.Reserve(p.held), p.caller.Yield())
+		}
+
+		return refused
+	}
+
+	p.file, err = datafile.ScanWithin(content, options, limits)
 	switch {
+	case refused != nil:
+		return refused
+	case errors.Is(err, datafile.ErrLargeWorkbook):
+		return fault.New(fault.PayloadTooLarge, "the file %s, or import it with weir import", err)
 	case errors.Is(err, datafile.ErrTooManyRows):
 		return tooLarge("has more than %d rows", maxRows)
+	case err != nil && p.file != nil && len(p.file.Sheets) > 1: // the user may have meant another one
+		return invalidFile(err.Error()).With("sheets", p.file.Sheets[:min(len(p.file.Sheets), maxSheets)])
 	case err != nil:
 		return invalidFile(err.Error())
 	case p.objectType == "" && p.file.Format != datafile.Package:
@@ -233,7 +298,7 @@ func nameBytes(columns []*datafile.Column) (size int64) {
 	return size
 }
 
-func (p *parser) describeColumns() {
+func (p *parser) describeColumns(ctx context.Context, plan *importplan.Plan) error {
 	p.out.Columns = []portable.ParsedColumn{}
 	for _, c := range p.file.Columns {
 		column := portable.ParsedColumn{
@@ -242,8 +307,20 @@ func (p *parser) describeColumns() {
 		if c.Source == datafile.FromOption {
 			column.Source = "option"
 		}
+
+		keys, err := plan.TargetKeys(ctx, c)
+		if err != nil {
+			return err
+		}
+
+		if keys != nil {
+			column.TargetKeys = &keys
+		}
+
 		p.out.Columns = append(p.out.Columns, column)
 	}
+
+	return nil
 }
 
 // readRows adds the records that weir import would send or report.

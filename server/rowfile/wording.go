@@ -24,9 +24,11 @@ var (
 		{regexp.MustCompile(`(?s)^choose one with --column '.*'$`), "set its kind to text or number"},
 		{regexp.MustCompile(`(?s)^name another column with --column '.*'$`), "give another column that path"},
 		{regexp.MustCompile(`(?s)^use --column '.*'$`), "give it that path"},
+		{regexp.MustCompile(`(?s)^use --reference '.*'$`), "choose that key for the column"},
 	}
 	// quotedOrAdvice matches a quoted text of the file, which must stay as it is, or the beginning of such advice.
-	quotedOrAdvice = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|(?:use|choose one with|name another column with) --column '`)
+	quotedOrAdvice = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|` +
+		`(?:use|choose one with|name another column with) --(?:column|reference) '`)
 
 	phrases = strings.NewReplacer(
 		"--column, --decimal and --separator apply", "columns, a decimal mark and a separator apply",
@@ -57,6 +59,12 @@ var (
 		"use --no-verify to import it as it is", "import it with weir import, which can skip the check",
 		"name it with --org", "name it in the call",
 		"--key", "the key",
+		"use --match-columns", "turn on the matching of columns",
+		"give --sheet one of", "choose one of",
+		"use --sheet", "choose it",
+		"--sheet", "the choice of a sheet",
+		"use --time-zone", "set the time zone",
+		"--time-zone", "the time zone",
 	)
 )
 
@@ -86,7 +94,7 @@ func withoutFlags(message string) string {
 var unnamedColumn = regexp.MustCompile(`use --column '#(\d+)=PATH'[^"]*$`)
 
 // invalidFile returns the fault for an error of datafile, which begins with a line, an option, or a verb about the file.
-func invalidFile(message string) error {
+func invalidFile(message string) *fault.Fault {
 	detail := withoutFlags(message)
 	if strings.HasPrefix(detail, "is ") || strings.HasPrefix(detail, "has ") {
 		detail = "the file " + detail

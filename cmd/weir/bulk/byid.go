@@ -204,7 +204,16 @@ func (d *editor) isNewProperty(name string) bool {
 
 // start finds the layout and the kinds of the columns from the first rows that have objects.
 func (d *editor) start(ctx context.Context, first []*edit) (err error) {
+	d.destination.SkipTargetColumns(d.file.Columns)
 	if d.layout, err = newLayout(d.file, first, d.isNewProperty); err != nil {
+		return err
+	}
+
+	if err := d.matchFields(ctx, first); err != nil {
+		return err
+	}
+
+	if err := d.layout.sort(first); err != nil {
 		return err
 	}
 
@@ -214,11 +223,13 @@ func (d *editor) start(ctx context.Context, first []*edit) (err error) {
 	}
 
 	if names := d.layout.ignored; len(names) > 0 {
-		note("these columns are properties of the objects, and are not imported: " + strings.Join(names, ", "))
+		note(importplan.IgnoredProperties + strings.Join(names, ", "))
 	}
 
-	if err := d.decideKinds(ctx, first); err != nil {
-		return err
+	if d.kindsOf != "" {
+		if _, err := d.destination.DecideKinds(ctx, d.kindsOf, d.layout.data); err != nil {
+			return err
+		}
 	}
 
 	for _, c := range d.layout.data {
@@ -234,8 +245,9 @@ func (d *editor) start(ctx context.Context, first []*edit) (err error) {
 	return nil
 }
 
-// decideKinds uses the type and the organization of the first objects, if they have the same ones.
-func (d *editor) decideKinds(ctx context.Context, first []*edit) error {
+// matchFields compares the new columns with the contracts. It uses the type and the organization of the first objects,
+// if they have the same ones.
+func (d *editor) matchFields(ctx context.Context, first []*edit) error {
 	o := first[0].object
 	if slices.ContainsFunc(first, func(e *edit) bool { return e.object.Type != o.Type }) {
 		return nil
@@ -243,9 +255,11 @@ func (d *editor) decideKinds(ctx context.Context, first []*edit) error {
 	if !slices.ContainsFunc(first, func(e *edit) bool { return e.object.OrgID != o.OrgID }) {
 		d.destination.Org = o.OrgID
 	}
+
 	d.kindsOf = o.Type
-	_, err := d.destination.DecideKinds(ctx, o.Type, d.layout.data)
-	return err
+	isStored := func(c *datafile.Column) bool { return anyHas(first, c.Path) }
+
+	return d.destination.MatchFields(ctx, o.Type, d.layout.data, isStored)
 }
 
 // runRow compares a row with its object, and patches that if they differ. It returns only errors that stop the import.
@@ -291,15 +305,30 @@ func (d *editor) runRow(ctx context.Context, e *edit) error {
 
 // refuse makes the error of a call the result of the row. It returns the error if other rows would get it too.
 func (e *edit) refuse(err error) error {
-	f, ok := fault.Of(err)
-	if !ok || failure.Status(err) == fault.ExitUnavailable || f.Code == fault.Unauthenticated || f.Code == fault.InsufficientScope {
+	f := refusalOf(err)
+	if f == nil {
 		return err
 	}
+
 	e.result = portable.ImportResult{Status: portable.Failed, Error: new(op.ItemErrorOf(f))}
 	if f.Code == fault.VersionConflict {
 		e.result.Error.Detail = "the object has changed during the import; repeat the command"
 	}
 	return nil
+}
+
+// refusalOf returns the fault of a call for one row; nil if there is none, or if other rows would get it too.
+func refusalOf(err error) *fault.Fault {
+	f, ok := fault.Of(err)
+	if !ok || failure.Status(err) == fault.ExitUnavailable {
+		return nil
+	}
+
+	if f.Code == fault.Unauthenticated || f.Code == fault.InsufficientScope {
+		return nil
+	}
+
+	return f
 }
 
 // exportedData returns the data of the version that a row names, or the newest data if it names none.
@@ -377,11 +406,15 @@ func (d *editor) rehearse(ctx context.Context, page []*edit) error {
 func (o *importOptions) checkByID(file *datafile.File) error {
 	switch {
 	case file.Format != datafile.CSV:
-		return &failure.UsageError{Key: "--by-id", Problem: "applies only to CSV", Fix: "export a .csv file with --with-id"}
+		return &failure.UsageError{
+			Key: "--by-id", Problem: "applies only to CSV and XLSX", Fix: "export a .csv file with --with-id",
+		}
 	case file.IDColumn() == nil:
 		return &failure.UsageError{Key: "--by-id", Problem: "needs a column id", Fix: "export with --with-id, or with --fields id,data.name"}
 	case o.input.Key != "" || o.input.ScopeID != "" || o.input.Level != "":
 		return &failure.UsageError{Key: "--by-id", Problem: "cannot be combined with --key, --scope-id or --level, since it creates no objects", Fix: "omit them"}
+	case o.references != nil:
+		return &failure.UsageError{Key: "--reference", Problem: "does not apply to --by-id", Fix: "use --key in its place"}
 	case o.resume != "":
 		return &failure.UsageError{Key: "--resume", Problem: "does not apply to --by-id", Fix: "omit it; rows that were imported are then unchanged"}
 	}

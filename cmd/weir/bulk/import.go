@@ -33,7 +33,8 @@ type importOptions struct {
 	input                             portable.ImportInput
 	objectType, resume, report, files string
 	parallel                          int
-	byID                              bool
+	byID, matchColumns, move          bool
+	references                        []string
 	links                             links
 }
 
@@ -43,29 +44,42 @@ const maxParallel = 16
 func importCommand(target *remote.Target, progress *terminal.Bar) *cobra.Command {
 	var o importOptions
 	c := &cobra.Command{
-		Use: "import FILE", Short: "Create objects from a CSV or JSON file",
-		Long: "Import creates an object from each row of a CSV file, or from each object of a JSON or JSON Lines file. It also reads\n" +
-			"the packages of weir export, with their versions. The format follows from the content; - reads the standard input.\n\n" +
+		Use: "import FILE", Short: "Create objects from a CSV, XLSX or JSON file",
+		Long: "Import creates an object from each row of a CSV file or an XLSX workbook, or from each object of a JSON or\n" +
+			"JSON Lines file. It also reads the packages of weir export, with their versions. The format follows from the\n" +
+			"content; - reads the standard input.\n\n" +
 			"A file that cannot be parsed is refused before anything is written. A row that the store refuses does not stop the\n" +
 			"others, and the exit status is then 1. See weir docs show import-export.",
 		Example: "  weir import customers.csv --type customer --dry-run\n  weir import customers.csv --type customer --key email --column 'Postal code=zip:text'\n" +
+			"  weir import music.xlsx --sheet Albums --type album --match-columns --reference artist=name\n" +
 			"  weir import edited.csv --by-id\n  weir import notes.csv --type note --owner-from user_id --translate user_id=user-ids.csv",
 		RunE: func(c *cobra.Command, args []string) error { return o.run(c, args[0], target, progress) },
 	}
+
 	f := c.Flags()
 	f.StringVar(&o.objectType, "type", "", "type of the objects; for a package, the only type to import")
 	f.BoolVar(&o.input.DryRun, "dry-run", false, "print the columns, counts and errors without changing anything")
 	f.StringVar(&o.input.Key, "key", "", "unique constraint of the type; a row is merged into the object that has its values")
+	f.BoolVar(&o.move, "move", false,
+		"with --key, give an existing object the owner and the scope of its row, and end its other shares")
 	f.BoolVar(&o.byID, "by-id", false, "update the objects that the column id of an exported CSV file names, with the cells that differ")
 	f.StringVar((*string)(&o.input.ScopeID), "scope-id", "", "scope into which each new object is shared")
 	f.StringVar(&o.input.Level, "level", "", "level of that share: read (default), write or admin")
 	f.StringVar((*string)(&o.input.EnvironmentID), "environment-id", "", "environment in which the objects are created")
 	f.StringArrayVar(&o.read.Columns, "column", nil, "NAME=PATH:KIND sets the field and the kind of a column: text, number, boolean, json, date-dmy, date-mdy or skip")
+	f.BoolVar(&o.matchColumns, "match-columns", false,
+		"import a column such as 'Unit price' as the declared field with that title, or with a name such as unit_price")
+	f.StringArrayVar(&o.references, "reference", nil,
+		"PATH=KEY replaces each value at a reference by the ID of the object or the row that has it as its unique key")
 	f.StringVar(&o.links.id, "id-from", "", "column with the former ID of each row, for --report")
-	f.StringArrayVar(&o.links.translate, "translate", nil, "PATH=REPORT replaces the former IDs at a path by the new ones in the report of another import; PATH alone refers to earlier rows")
+	f.StringArrayVar(&o.links.translate, "translate", nil,
+		"PATH=REPORT replaces the former IDs at a path by the new ones in the report of another import; "+
+			"PATH alone refers to other rows")
 	f.StringVar(&o.links.owner, "owner-from", "", "column with the user that creates and owns each object; requires the token of a host")
 	f.StringVar(&o.links.scope, "scope-from", "", "column with the scope into which each object is shared; an empty cell shares nothing")
 	f.StringVar(&o.read.Decimal, "decimal", "", "decimal separator of the numbers: , or .")
+	f.StringVar(&o.read.TimeZone, "time-zone", "",
+		"zone of the times without an offset in fields with the format date-time, such as Europe/Berlin (default: UTC)")
 	addTableFlags(c, &o.read)
 	f.BoolVar(&o.read.Raw, "raw", false, "keep the apostrophes with which weir export marks texts")
 	f.BoolVar(&o.read.NoVerify, "no-verify", false, "import a package although it was changed or is incomplete")
@@ -76,9 +90,10 @@ func importCommand(target *remote.Target, progress *terminal.Bar) *cobra.Command
 	return c
 }
 
-// addTableFlags adds the flags that describe the form of a CSV file.
+// addTableFlags adds the flags that describe the form of a table.
 func addTableFlags(c *cobra.Command, o *datafile.Options) {
 	f := c.Flags()
+	f.StringVar(&o.Sheet, "sheet", "", "name or position of the sheet in an XLSX workbook (default: the first table)")
 	f.StringVar(&o.Separator, "separator", "", "separator of the cells, such as ';' or tab (default: detected)")
 	f.StringVar(&o.Encoding, "encoding", "", "encoding of a file without a byte-order mark (default: UTF-8, else Windows-1252)")
 	f.IntVar(&o.HeaderLine, "header-line", 0, "line with the names of the columns; earlier lines are skipped (default: detected)")
@@ -118,6 +133,8 @@ func (o *importOptions) run(c *cobra.Command, path string, target *remote.Target
 	r := &results{command: c, progress: progress, file: file, summary: summary{DryRun: o.input.DryRun, Columns: file.Columns, Errors: []outcome{}}}
 	r.hasOwners = o.links.owner != ""
 	d := &importplan.Destination{Runner: runner, Scope: o.input.ScopeID, Environment: cmp.Or(o.input.EnvironmentID, endpoint.Branch), Note: r.note}
+	d.Warn = r.warn
+	d.MatchColumns = o.matchColumns
 	if o.byID {
 		for _, note := range file.FileNotes() {
 			r.note(note)
@@ -132,11 +149,12 @@ func (o *importOptions) run(c *cobra.Command, path string, target *remote.Target
 	}
 
 	s := &sender{runner: runner, progress: progress, options: o, digest: o.digest(file, me, endpoint)}
+	s.plan = r.plan
 	if err := s.identify(time.Now()); err != nil {
 		return err
 	}
 
-	if err := r.open(o.report); err != nil {
+	if r.report, err = openReport(c, o.report); err != nil {
 		return &failure.UsageError{Key: "--report", Problem: "can't be written: " + err.Error()}
 	}
 
@@ -159,7 +177,7 @@ func (o *importOptions) run(c *cobra.Command, path string, target *remote.Target
 		err = r.findRepeatedKeys(o.input.Key)
 	}
 
-	if err = cmp.Or(err, r.close()); err != nil {
+	if err = cmp.Or(err, r.closeReport(err)); err != nil {
 		if status := failure.Status(err); !o.input.DryRun && (r.done > 0 || status == fault.ExitUnavailable || status == fault.ExitFailure) {
 			c.PrintErrf("stopped after %d of %d rows; to continue, %s\n", r.done, file.Count, o.howToContinue(s.id))
 		}
@@ -180,18 +198,34 @@ func (o *importOptions) run(c *cobra.Command, path string, target *remote.Target
 // prepare compares a file with the store before an import that creates objects, and prints the notes. named is the organization that
 // the calls name.
 func (o *importOptions) prepare(ctx context.Context, file *datafile.File, d *importplan.Destination, named urn.ID) (*importplan.Plan, error) {
-	if file.Format == datafile.CSV || o.input.Key != "" {
+	if file.Format == datafile.CSV || o.input.Key != "" || o.references != nil {
 		if err := d.FindOrg(ctx, named); err != nil {
 			return nil, err
 		}
 	}
-	plan, err := d.Prepare(ctx, file, o.objectType, o.input.Key)
+
+	plan, err := d.Prepare(ctx, file, importplan.Options{
+		Type: o.objectType, Key: o.input.Key, References: o.references, Translated: o.links.paths(),
+	})
+	if e, ok := errors.AsType[*importplan.FileError](err); ok {
+		return nil, &failure.UsageError{Problem: output.Clean(e.Error())}
+	}
+
+	if e, ok := errors.AsType[*importplan.ReferenceError](err); ok {
+		return nil, &failure.UsageError{Key: "--reference", Problem: output.Clean(e.Problem), Fix: output.Clean(e.Fix)}
+	}
+
 	if e, ok := errors.AsType[*importplan.KeyError](err); ok {
 		return nil, &failure.UsageError{Key: "--key", Problem: output.Clean(e.Problem), Fix: output.Clean(e.Fix)}
 	}
 	if err != nil {
 		return nil, err
 	}
+
+	if o.links.owner != "" && plan.IsKeyPerCreator() {
+		d.Note("the key is unique per creator, so a row with another owner creates an object, and moves none")
+	}
+
 	if file.HasObjectIDs() {
 		d.Note("the column id has IDs of objects, and is imported as data; to update these objects instead, use --by-id")
 	}
@@ -217,9 +251,17 @@ func (o *importOptions) check(file *datafile.File) error {
 			return err
 		}
 	}
+
 	switch dir, err := os.Stat(o.files); {
 	case o.objectType == "" && !o.byID && file.Format != datafile.Package:
 		return &failure.UsageError{Key: "--type", Problem: "is missing", Fix: "name the type of the objects, such as customer"}
+	case o.move && (o.input.Key == "" || (!o.namesScope() && o.links.owner == "")):
+		return &failure.UsageError{
+			Key: "--move", Problem: "has no objects or no place for them",
+			Fix: "add --key, and --scope-id, --scope-from or --owner-from",
+		}
+	case o.matchColumns && file.Format != datafile.CSV:
+		return &failure.UsageError{Key: "--match-columns", Problem: "applies only to CSV and XLSX", Fix: "omit it"}
 	case o.input.Key != "" && file.History:
 		return &failure.UsageError{Key: "--key", Problem: "cannot merge earlier versions or deleted objects", Fix: "export without --versions and --include"}
 	case o.files != "" && file.Format != datafile.Package:
@@ -239,7 +281,14 @@ func (o *importOptions) digest(file *datafile.File, principal urn.ID, e remote.E
 	read := o.read
 	read.NoVerify = false
 	text := fmt.Appendf(nil, "%x %#v %q %q %q %q %q %q", file.Digest, read, principal, e.Org, o.objectType, o.input.Key, o.input.ScopeID, o.input.Level)
-	text = append(text, o.input.EnvironmentID...) // without one, the imports of earlier releases keep their digest
+
+	// Without the later options, the imports of earlier releases keep their digest.
+	text = bytes.Replace(text, []byte(`, Sheet:"", TimeZone:""}`), []byte("}"), 1)
+	text = append(text, o.input.EnvironmentID...)
+	if o.move || o.references != nil {
+		text = fmt.Appendf(text, " %t %q", o.move, o.references)
+	}
+
 	if e.Branch != "" {
 		text = fmt.Appendf(text, " branch %s", e.Branch)
 	}

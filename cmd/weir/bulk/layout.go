@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/objects/search"
 	"github.com/weir-store/weir/internal/datafile"
+	"github.com/weir-store/weir/internal/importplan"
 )
 
 // layout separates the columns of an exported table into data and properties. There are two forms of such tables. With
@@ -22,12 +23,6 @@ type layout struct {
 	data []*datafile.Column
 	// ignored are the names of the other properties.
 	ignored []string
-}
-
-// listedProperties are the properties that only --with-id and -o csv write.
-var listedProperties = []string{
-	"accepted", "checksum", "draft", "environment_id", "erased", "files_version", "first_owner_id", "lifecycle", "match", "on_behalf_of", "org_id", "origin",
-	"redacted",
 }
 
 // newLayout finds the layout of a table from its first rows that have objects. It removes "data." from the paths of the columns,
@@ -54,7 +49,8 @@ func newLayout(file *datafile.File, first []*edit, isNewProperty func(name strin
 		case name == search.Data && (hasPrefixes || len(c.Path) > 1 && slices.Contains(search.Properties, c.Path[1])):
 			prefixed = append(prefixed, c)
 		case hasPrefixes:
-			property = slices.Contains(search.Properties, name) || slices.Contains(listedProperties, name) || isNewProperty(name)
+			property = slices.Contains(search.Properties, name) || slices.Contains(importplan.ListedProperties, name) ||
+				isNewProperty(name)
 		case len(c.Path) == 1 && slices.Contains(search.Properties, name):
 			var certain bool
 			property, certain = isProperty(c, first)
@@ -81,18 +77,20 @@ func newLayout(file *datafile.File, first []*edit, isNewProperty func(name strin
 		}
 	}
 
+	return l, nil
+}
+
+// sort orders the columns of the data, once they have their paths, and checks their names.
+func (l *layout) sort(first []*edit) error {
 	slices.SortStableFunc(l.data, func(a, b *datafile.Column) int { return slices.Compare(a.Path, b.Path) })
 	for i := 1; i < len(l.data); i++ {
 		if a, b := l.data[i-1], l.data[i]; slices.Equal(a.Path, b.Path) {
-			return nil, &failure.UsageError{Key: fmt.Sprintf("column %q", b.Name), Problem: fmt.Sprintf("has the same path as the column %q", a.Name), Fix: "remove one of them"}
+			problem := fmt.Sprintf("has the same path as the column %q", a.Name)
+			return &failure.UsageError{Key: fmt.Sprintf("column %q", b.Name), Problem: problem, Fix: "remove one of them"}
 		}
 	}
 
-	if err := l.checkCase(first); err != nil {
-		return nil, err
-	}
-
-	return l, nil
+	return l.checkCase(first)
 }
 
 // checkCase returns an error for a new column whose name differs only in case from an exported one that the file lacks.

@@ -2,10 +2,8 @@ package bulk
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"os"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -15,6 +13,7 @@ import (
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/datafile"
+	"github.com/weir-store/weir/internal/importplan"
 )
 
 // links are the options of weir import that connect rows to users, scopes and other objects.
@@ -26,6 +25,8 @@ type links struct {
 	translations []translation
 	// imported has the new IDs of this import by their former ones; nil unless a translation needs them.
 	imported map[string]string
+	// rows has the index of the first record with each former ID, if imported is set.
+	rows map[string]int
 }
 
 // translation replaces the former IDs at a path by new ones.
@@ -85,25 +86,11 @@ func memberPath(text string) []string { return datafile.ParseName(strings.TrimSp
 
 // checkPath returns an error if no record can have a path, so that a misspelled one does not leave former IDs in the data.
 func checkPath(file *datafile.File, flag string, path []string) error {
-	found := file.Count == 0 || slices.ContainsFunc(file.Columns, func(c *datafile.Column) bool { return c.Kind != datafile.Skip && datafile.HasPrefix(path, c.Path) })
-	if !found && file.Format != datafile.CSV {
-		if err := eachObject(file, func(row canon.Value) { found = found || hasPath(row, path) }); err != nil {
-			return err
-		}
+	if found, err := file.HasPath(path); found || err != nil {
+		return err
 	}
-	if found {
-		return nil
-	}
-	return &failure.UsageError{Key: flag, Problem: output.Clean(fmt.Sprintf("the file has no column or field %.60q", datafile.Name(path))), Fix: "check its spelling"}
-}
 
-// hasPath reports whether a value has a member at a path, which steps into lists.
-func hasPath(v canon.Value, path []string) bool {
-	if len(path) == 0 {
-		return true
-	}
-	member, ok := v.Get(path[0])
-	return ok && hasPath(member, path[1:]) || slices.ContainsFunc(v.Elems, func(item canon.Value) bool { return hasPath(item, path) })
+	return &failure.UsageError{Key: flag, Problem: output.Clean(fmt.Sprintf("the file has no column or field %.60q", datafile.Name(path))), Fix: "check its spelling"}
 }
 
 // load reads the report of a translation, if it has one.
@@ -136,61 +123,75 @@ func (l *links) formerID(record *datafile.Record) string {
 	return asFormerID(cellText(datafile.Lookup(data, memberPath(l.id))))
 }
 
-// errWaits is the error of a row that refers to an earlier row which has no result yet.
-var errWaits = errors.New("the target is not imported yet")
+// indexRows finds the former IDs of the records that will be imported, so that a row can refer to a later one.
+func (l *links) indexRows(file *datafile.File, only string) error {
+	if l.imported == nil {
+		return nil
+	}
 
-// apply translates the IDs in the data of a row, and moves its owner and its scope out of the data. unsent has the former IDs of the
-// earlier rows without a result.
-func (l *links) apply(r *row, unsent map[string]bool) (err error) {
-	data, _ := canon.Parse(r.Data) // it is canonical
+	l.rows = map[string]int{}
+	index := -1
+
+	return file.Each(func(record datafile.Record) error {
+		index++
+		id := l.formerID(&record)
+		isSkipped := record.Parent != "" || (only != "" && record.Type != "" && canon.NormalizeText(record.Type) != only)
+		if _, isKnown := l.rows[id]; !isKnown && !isSkipped {
+			l.rows[id] = index
+		}
+
+		return nil
+	})
+}
+
+// paths returns the paths that have translations.
+func (l *links) paths() (paths [][]string) {
 	for _, t := range l.translations {
-		if data, err = t.replace(data, t.path, unsent); err != nil {
-			return fmt.Errorf("%s: %w", datafile.Name(t.path), err)
+		paths = append(paths, t.path)
+	}
+
+	return paths
+}
+
+// apply returns the data of a row with translated IDs, and moves its owner and its scope out of the data.
+func (l *links) apply(r *row, rowID importplan.RowID) (data canon.Value, err error) {
+	data, _ = canon.Parse(r.source) // it is canonical
+	for _, t := range l.translations {
+		newID := func(former canon.Value) (canon.Value, error) { return l.newID(&t, former, rowID) }
+		if data, err = datafile.Replace(data, t.path, newID); err != nil {
+			return data, fmt.Errorf("%s: %w", datafile.Name(t.path), err)
 		}
 	}
+
 	if l.owner != "" {
 		path := memberPath(l.owner)
 		owner, f := urn.ParsePrincipal(cellText(datafile.Lookup(data, path)))
 		if f != nil {
-			return fmt.Errorf("%s: is empty or not the ID of a user; correct it, or replace former IDs with --translate", l.owner)
+			return data, fmt.Errorf("%s: is empty or not the ID of a user; correct it, or replace former IDs with --translate",
+				l.owner)
 		}
-		r.owner, data = owner, without(data, path)
+
+		r.owner = owner
+		data = datafile.Without(data, path)
 	}
+
 	if l.scope != "" {
 		path := memberPath(l.scope)
-		r.scope, data = urn.ID(cellText(datafile.Lookup(data, path))), without(data, path)
+		r.scope = urn.ID(cellText(datafile.Lookup(data, path)))
+		data = datafile.Without(data, path)
 		if r.scope != "" && !urn.IsValid(r.scope, urn.PrefixScope, urn.PrefixOrg) {
-			return fmt.Errorf("%s: is not the ID of a scope; correct it, or replace former IDs with --translate", l.scope)
+			return data, fmt.Errorf("%s: is not the ID of a scope; correct it, or replace former IDs with --translate", l.scope)
 		}
 	}
-	r.Data = data.Append(nil)
-	return nil
-}
 
-// replace returns a value with new IDs at a path, which steps into lists.
-func (t *translation) replace(v canon.Value, path []string, unsent map[string]bool) (_ canon.Value, err error) {
-	switch {
-	case v.Kind == canon.Array:
-		v.Elems = slices.Clone(v.Elems)
-		for i := 0; err == nil && i < len(v.Elems); i++ {
-			v.Elems[i], err = t.replace(v.Elems[i], path, unsent)
-		}
-		return v, err
-	case len(path) == 0:
-		return t.newID(v, unsent)
-	}
-	member, ok := v.Get(path[0])
-	if !ok {
-		return v, nil
-	}
-	member, err = t.replace(member, path[1:], unsent)
-	return v.With(path[0], member), err
+	return data, nil
 }
 
 // newID returns the new ID for a former one. Null and an empty text become null.
-func (t *translation) newID(former canon.Value, unsent map[string]bool) (canon.Value, error) {
+func (l *links) newID(t *translation, former canon.Value, rowID importplan.RowID) (canon.Value, error) {
 	text := asFormerID(cellText(former))
 	id, known := t.ids[text]
+	index, isRow := l.rows[text]
 	switch {
 	case text == "":
 		return canon.Value{}, nil
@@ -200,23 +201,11 @@ func (t *translation) newID(former canon.Value, unsent map[string]bool) (canon.V
 		return canon.Value{Kind: canon.String, Text: id}, nil
 	case t.report != "":
 		return former, fmt.Errorf("%s has no new ID for %.60q; import that row first", t.report, text)
-	case unsent[text]:
-		return former, errWaits
+	case isRow:
+		return rowID(index)
 	}
-	return former, fmt.Errorf("no earlier row with the ID %.60q was imported; sort the file so that targets come first", text)
-}
 
-// without returns an object without the member at a path.
-func without(object canon.Value, path []string) canon.Value {
-	member, ok := object.Get(path[0])
-	switch {
-	case !ok:
-	case len(path) > 1:
-		return object.With(path[0], without(member, path[1:]))
-	default:
-		object.Members = slices.DeleteFunc(slices.Clone(object.Members), func(m canon.Member) bool { return m.Name == path[0] })
-	}
-	return object
+	return former, fmt.Errorf("no row with the ID %.60q was imported; add it to the file, or correct the cell", text)
 }
 
 // appendDigest appends all that determines the calls; nothing without links, so that earlier imports keep their digest.

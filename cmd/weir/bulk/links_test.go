@@ -55,16 +55,19 @@ func TestImportTranslatesReferencesToEarlierRows(t *testing.T) {
 	}
 	file := w.write("nodes.jsonl", lines+`{"n":"early","up":{"id":"late"}}`+"\n"+`{"n":"late","up":{"id":"early"}}`)
 	args := []string{"import", file, "--type", "node", "--id-from", "n", "--translate", "up.id"}
-	testkit.Contains(t, w.ann.weir(fault.ExitFailure, append(args, "--dry-run")...), "520 to create, 2 would fail")
-	testkit.Contains(t, w.ann.weir(fault.ExitFailure, args...), "520 created, 2 failed", `no earlier row with the ID "late"`)
+	testkit.Contains(t, w.ann.weir(0, append(args, "--dry-run")...), "522 to create")
+	testkit.Contains(t, w.ann.weir(0, args...), "522 created")
 
 	// A package of these objects is a copy with its own references.
 	w.ann.weir(0, "export", w.path("nodes-package.jsonl"), "--type", "node")
 	w.bob.weir(0, "import", w.path("nodes-package.jsonl"), "--translate", "up.id")
 	for _, owner := range []*user{w.ann, w.bob} {
 		nodes := owner.export(portable.ExportInput{Type: "node", Paging: op.Paging{Limit: op.MaxLimit}})
-		testkit.EqualText(t, len(nodes), count)
-		for n := 1; n < len(nodes); n++ {
+		testkit.EqualText(t, len(nodes), count+2)
+		testkit.Contains(t, string(nodes[count].Data), string(nodes[count+1].ID))
+		testkit.Contains(t, string(nodes[count+1].Data), string(nodes[count].ID))
+
+		for n := 1; n < count; n++ {
 			testkit.EqualText(t, string(nodes[n].Data), fmt.Sprintf(`{"n":%d,"up":[{"id":%q},{"id":%q},{"id":null}]}`, n, nodes[n/2].ID, nodes[0].ID))
 		}
 	}

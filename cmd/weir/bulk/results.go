@@ -2,9 +2,7 @@ package bulk
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,6 +12,7 @@ import (
 	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/cmd/weir/terminal"
 	"github.com/weir-store/weir/core/objects/portable"
+	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/internal/datafile"
 	"github.com/weir-store/weir/internal/importplan"
 )
@@ -34,6 +33,13 @@ type summary struct {
 	RepeatedKeys int                `json:"repeated_keys,omitempty"`
 	Errors       []outcome          `json:"errors"`
 	Columns      []*datafile.Column `json:"columns,omitempty"`
+
+	// Moved and NotMoved count the rows that name another scope or owner than their object had.
+	Moved    int `json:"moved,omitempty"`
+	NotMoved int `json:"not_moved,omitempty"`
+	// Report is the file with the report, if it is not the one in --report.
+	Report   string            `json:"report,omitempty"`
+	Findings []op.GuardFinding `json:"findings,omitempty"`
 }
 
 // results counts, prints and reports the rows of an import.
@@ -49,24 +55,24 @@ type results struct {
 	hasOwners bool
 	// laterLines are the lines of the errors that were not printed.
 	laterLines []string
-	// report writes an outcome, and close completes the report.
-	report func(outcome) error
-	close  func() error
+	report     *reportFile
 }
 
-// open starts the report, if a path is given.
-func (r *results) open(path string) error {
-	r.report, r.close = func(outcome) error { return nil }, func() error { return nil }
-	if path == "" {
-		return nil
+// closeReport completes the report of an import that has ended with an error or without one.
+func (r *results) closeReport(err error) error {
+	beside, err := r.report.close(r.DryRun, err != nil || r.Failed > 0 || r.done == 0)
+	r.Report = beside
+	if beside != "" {
+		r.note("the earlier report stays as it is; the report of this run is " + beside)
 	}
-	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
-	if err != nil {
-		return err
-	}
-	w, err := newReportWriter(f, path, objectColumns)
-	r.report, r.close = w.write, func() error { return errors.Join(w.flush(), f.Close()) }
+
 	return err
+}
+
+// warn prints a likely mistake in the file.
+func (r *results) warn(finding op.GuardFinding) {
+	r.Findings = append(r.Findings, finding)
+	r.print(fmt.Sprintf("warning: %s (%s)", finding.Warning(), finding.Code))
 }
 
 func (r *results) note(text string) { r.print("note: " + text) }
@@ -101,6 +107,15 @@ func (r *results) add(x *row) error {
 	if x.deleted {
 		r.Deleted++
 	}
+
+	if x.isMoved {
+		r.Moved++
+	}
+
+	if x.isUnmoved {
+		r.NotMoved++
+	}
+
 	if x.Warning != "" {
 		r.warned++
 		if r.warned <= maxPrinted {
@@ -111,7 +126,7 @@ func (r *results) add(x *row) error {
 	if r.done%100 == 0 {
 		r.progress.Show(int64(r.done), int64(r.file.Count), fmt.Sprintf("%d of %d rows", r.done, r.file.Count))
 	}
-	return r.report(o)
+	return r.report.add(o)
 }
 
 // findRepeatedKeys counts the rows whose key occurs in an earlier row, and warns of the first ones.
@@ -156,9 +171,9 @@ func leadsInto(pointer string, c *datafile.Column) bool {
 // text returns the summary for people.
 func (r *results) text() string {
 	var text strings.Builder
-	words := []string{"created", "updated", "unchanged", "deleted", "failed"}
+	words := []string{"created", "updated", "unchanged", "deleted", "moved", "not moved", "failed"}
 	if r.DryRun {
-		words = []string{"to create", "to update", "unchanged", "to delete", "would fail"}
+		words = []string{"to create", "to update", "unchanged", "to delete", "to move", "not moved", "would fail"}
 	}
 	if r.DryRun && r.Columns != nil {
 		rows := [][]string{{"COLUMN", "PATH", "KIND", "FROM", "EXAMPLE"}}
@@ -167,8 +182,9 @@ func (r *results) text() string {
 		}
 		text.WriteString(output.Columns(rows) + "\n")
 	}
+
 	var counts []string
-	for i, n := range []int{r.Created, r.Updated, r.Unchanged, r.Deleted, r.Failed} {
+	for i, n := range []int{r.Created, r.Updated, r.Unchanged, r.Deleted, r.Moved, r.NotMoved, r.Failed} {
 		if n > 0 || i == 0 {
 			counts = append(counts, fmt.Sprintf("%d %s", n, words[i]))
 		}
@@ -185,7 +201,7 @@ func (r *results) text() string {
 		fmt.Fprintf(&text, "the first %d errors are printed; --report FILE lists all\n", maxPrinted)
 	}
 	switch {
-	case r.DryRun || r.Created+r.Updated == 0:
+	case r.DryRun || r.Created+r.Updated+r.Moved == 0:
 	case r.hasOwners:
 		fmt.Fprintf(&text, "to undo, for each owner: weir rollback create --request-id %s --all --act-as OWNER\n", r.ID)
 	default:

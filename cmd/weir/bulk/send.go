@@ -25,6 +25,7 @@ import (
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/datafile"
+	"github.com/weir-store/weir/internal/importplan"
 	"github.com/weir-store/weir/internal/sleep"
 )
 
@@ -41,8 +42,11 @@ type sender struct {
 	runner   op.Runner
 	progress *terminal.Bar
 	options  *importOptions
-	id       string
-	digest   [32]byte
+	// plan is nil for --by-id, and targets unless rows can refer to each other.
+	plan    *importplan.Plan
+	targets *targets
+	id      string
+	digest  [32]byte
 	// expires is when the store may forget the calls of a resumed import; zero for a new one.
 	expires time.Time
 	// fresh counts the calls that the store had not run before.
@@ -74,6 +78,21 @@ type row struct {
 	object   *object
 	// last reports whether it is the last record of its object, and deleted whether the object was then deleted.
 	last, deleted bool
+
+	// index is the position of the record in the file. source is its data there, if links change them.
+	index  int
+	source []byte
+	// key has its values of --key, if rows can refer to each other. needs are the indexes of its missing targets.
+	key   string
+	needs []int
+	// isDeferred reports whether the row is completed after all batches.
+	isDeferred         bool
+	isMoved, isUnmoved bool
+}
+
+func (r *row) fail(detail string) {
+	r.Status = portable.Failed
+	r.Error = &portable.ItemError{Detail: detail}
 }
 
 // formerObject returns the ID in the package of the object that the row belongs to.
@@ -81,8 +100,8 @@ func (r *row) formerObject() string { return cmp.Or(r.Parent, r.Record.ID) }
 
 // object is shared by the versions and the files of an object.
 type object struct {
-	id      urn.ID
-	created bool
+	id                  urn.ID
+	created, isDeferred bool
 }
 
 type batch struct {
@@ -106,10 +125,45 @@ func (b *batch) add(r *row) bool {
 
 // send imports a file, and calls report with each row in the order of the file.
 func (s *sender) send(ctx context.Context, file *datafile.File, report func(*row) error) error {
+	if s.options.links.imported == nil && !s.plan.HasReferences() {
+		return s.sendBatches(ctx, file, report)
+	}
+
+	s.targets = &targets{results: map[int]targetResult{}, keys: map[string]bool{}}
+	if err := s.options.links.indexRows(file, s.options.objectType); err != nil {
+		return err
+	}
+
+	// The rows from the first deferred one on are reported at the end.
+	var held []*row
+	err := s.sendBatches(ctx, file, func(r *row) error {
+		if held == nil && !r.isDeferred {
+			return report(r)
+		}
+
+		held = append(held, r)
+
+		return nil
+	})
+	if err == nil {
+		err = s.runDeferred(ctx)
+	}
+
+	for _, r := range held {
+		if r.Status != "" {
+			err = cmp.Or(err, report(r))
+		}
+	}
+
+	return err
+}
+
+func (s *sender) sendBatches(ctx context.Context, file *datafile.File, report func(*row) error) error {
 	parallel := s.options.parallel
-	if s.options.input.Key != "" || s.options.links.imported != nil {
+	if s.options.input.Key != "" || s.targets != nil {
 		parallel = 1 // of two rows with one key, the later one must win; a referrer needs the result of its target
 	}
+
 	group, ctx := errgroup.WithContext(ctx)
 	slots, started := make(chan struct{}, parallel), make(chan *batch, parallel)
 	group.Go(func() error {
@@ -148,7 +202,9 @@ func (s *sender) send(ctx context.Context, file *datafile.File, report func(*row
 // batches calls start with each batch of a file.
 func (s *sender) batches(file *datafile.File, start func(*batch) error) error {
 	b, before, skipped := &batch{done: make(chan struct{})}, &row{}, ""
+	index := -1
 	err := file.Each(func(record datafile.Record) error {
+		index++
 		switch only := s.options.objectType; {
 		case record.Parent != "":
 			if s.options.files == "" || record.Parent == skipped {
@@ -160,12 +216,21 @@ func (s *sender) batches(file *datafile.File, start func(*batch) error) error {
 			skipped = record.ID
 			return nil
 		}
-		r := &row{Record: record, object: before.object, formerID: s.options.links.formerID(&record)}
+
+		r := &row{Record: record, object: before.object, formerID: s.options.links.formerID(&record), index: index}
+		if s.options.links.isSet() || s.targets != nil {
+			r.source = record.Data
+		}
+
+		if s.targets != nil {
+			r.key = s.plan.KeyValues(&record)
+		}
+
 		if before.last = record.ID == "" || r.formerObject() != before.formerObject(); before.last {
 			r.object = &object{}
 		}
 		if record.Err != nil {
-			r.Status, r.Error = portable.Failed, &portable.ItemError{Detail: record.Err.Error()}
+			r.fail(record.Err.Error())
 		}
 		before = r
 		if b.add(r) {
@@ -189,61 +254,124 @@ func (s *sender) batches(file *datafile.File, start func(*batch) error) error {
 // run imports a batch. The later versions of an object need its new ID, and so do its referrers, so they follow in another round.
 // Its files follow at the end.
 func (s *sender) run(ctx context.Context, b *batch) error {
+	if err := s.findTargets(ctx, b.rows); err != nil {
+		return err
+	}
+
 	for round := 0; ; round++ {
 		ready := s.nextRound(b)
 		if len(ready) == 0 {
 			break
 		}
-		for _, rows := range byPlacement(ready) {
-			name := fmt.Sprint(b.number, round)
-			if p := rows[0].placement; p != (placement{}) { // not its position, which can differ when the import is resumed
-				name = fmt.Sprintf("%s %q %q", name, p.owner, p.scope)
-			}
-			if err := s.importRows(ctx, rows, name, 0); err != nil {
-				return err
-			}
+
+		if err := s.importRound(ctx, ready, fmt.Sprint(b.number, round)); err != nil {
+			return err
 		}
 	}
+
+	if s.targets != nil {
+		s.targets.keepResults(b.rows)
+		s.deferRest(b)
+	}
+
 	for i, r := range b.rows {
-		if r.Status == "" {
-			if err := s.importFile(ctx, r, fmt.Sprint(b.number, "file", i)); err != nil {
-				return err
-			}
-		} else if r.last && r.Deleted && r.object.created {
-			if err := s.delete(ctx, r, fmt.Sprint(b.number, "delete", i)); err != nil {
-				return err
-			}
+		if r.isDeferred {
+			continue
+		}
+
+		if err := s.complete(ctx, r, fmt.Sprint(b.number), i); err != nil {
+			return err
 		}
 	}
+
 	close(b.done)
+
+	return nil
+}
+
+// complete imports the file of a row, or deletes its object as in the package.
+func (s *sender) complete(ctx context.Context, r *row, batchName string, position int) error {
+	switch {
+	case r.Status == "":
+		return s.importFile(ctx, r, fmt.Sprint(batchName, "file", position))
+	case r.last && r.Deleted && r.object.created:
+		return s.delete(ctx, r, fmt.Sprint(batchName, "delete", position))
+	}
+
 	return nil
 }
 
 // nextRound returns the rows of a batch that need no further result, with their links applied.
 func (s *sender) nextRound(b *batch) (ready []*row) {
-	links, unsent := &s.options.links, map[string]bool{}
+	if s.targets != nil {
+		s.targets.keepResults(b.rows)
+	}
+
 	// The rows of blocked follow its first version, or a version that waits for a target.
 	var blocked *object
+
+	waitingKeys := map[string]bool{}
 	for _, r := range b.rows {
-		if r.Status != "" || r.Parent != "" || r.object == blocked {
+		if r.Status != "" || r.Parent != "" || r.object == blocked || r.object.isDeferred {
 			continue
 		}
-		var err error
-		if links.isSet() {
-			err = links.apply(r, unsent)
+
+		waits := waitingKeys[r.key] || (s.targets != nil && s.targets.keys[r.key])
+		waits = waits || (len(r.needs) > 0 && !s.targets.isDone(r.needs[0]))
+		if !waits && r.source != nil {
+			data, ok := s.link(r)
+			if !ok {
+				continue
+			}
+
+			r.Data = data.Append(nil)
+			waits = len(r.needs) > 0
 		}
-		switch {
-		case err == nil:
+
+		if !waits {
 			ready = append(ready, r)
-		case !errors.Is(err, errWaits):
-			r.Status, r.Error = portable.Failed, &portable.ItemError{Detail: err.Error()}
-			continue
+		} else if r.key != "" {
+			waitingKeys[r.key] = true
 		}
-		if err != nil || r.object.id == "" {
-			blocked, unsent[r.formerID] = r.object, true
+
+		if waits || r.object.id == "" {
+			blocked = r.object
 		}
 	}
+
 	return ready
+}
+
+// importRound imports rows that need nothing from each other, with a call for each owner and scope.
+func (s *sender) importRound(ctx context.Context, ready []*row, round string) error {
+	for _, rows := range byPlacement(ready) {
+		name := round
+		if p := rows[0].placement; p != (placement{}) { // not its position, which can differ when the import is resumed
+			name = fmt.Sprintf("%s %q %q", name, p.owner, p.scope)
+		}
+
+		if s.options.move && !s.options.input.DryRun {
+			if err := s.move(ctx, rows); err != nil {
+				return err
+			}
+
+			if rows = slices.DeleteFunc(rows, func(r *row) bool { return r.Status != "" }); len(rows) == 0 {
+				continue
+			}
+		}
+
+		if err := s.importRows(ctx, rows, name, 0); err != nil {
+			return err
+		}
+
+		if s.options.input.Key != "" {
+			if err := s.findUnmoved(ctx, rows); err != nil {
+				return err
+			}
+		}
+	}
+
+	return nil
 }
 
 // importRows sets the results of rows. If the store refuses the call for its size, it sends the halves. The first half keeps the
@@ -287,13 +415,19 @@ func (s *sender) importRows(ctx context.Context, rows []*row, name string, offse
 	for i, r := range rows {
 		r.ImportResult = out.Items[i]
 		r.Warning = verbs.OwnWarning(r.Warning, optional.Or(out.Findings, nil))
+		if s.options.input.DryRun {
+			r.excuseNulls()
+		}
+
 		if r.Status == portable.Failed {
 			continue
 		}
 		if r.object.created { // a dry run has no ID to update, and sends each version as a new object
 			r.Status = portable.Updated
 		}
-		*r.object = object{r.ImportResult.ID, true}
+
+		r.object.id = r.ImportResult.ID
+		r.object.created = true
 		if imported := s.options.links.imported; imported != nil {
 			imported[r.formerID] = string(r.object.id)
 		}

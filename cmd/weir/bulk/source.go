@@ -28,7 +28,8 @@ type sourceFile struct {
 func openSource(c *cobra.Command, path string) (*sourceFile, error) {
 	file, err := local.Open(path, c.InOrStdin())
 	if err != nil {
-		return nil, &failure.UsageError{Key: path, Problem: "can't be read: " + err.Error(), Fix: "name a CSV or JSON file"}
+		problem := "can't be read: " + err.Error()
+		return nil, &failure.UsageError{Key: path, Problem: problem, Fix: "name a CSV, XLSX or JSON file"}
 	}
 	s := &sourceFile{path: path, file: file, command: c}
 	if s.info, err = file.Stat(); err != nil {

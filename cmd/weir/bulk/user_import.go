@@ -38,7 +38,7 @@ type userImport struct {
 func UserImport(target *remote.Target) *cobra.Command {
 	var u userImport
 	c := &cobra.Command{
-		Use: "import FILE", Short: "Create users with their addresses and password hashes from a CSV or JSON Lines file.",
+		Use: "import FILE", Short: "Create users with their addresses and password hashes from a CSV, XLSX or JSON file.",
 		Long: "Import creates a user from each row, and reports the former and the new ID. It reads the columns id, email, password_hash\n" +
 			"and display_name, and exports of Django's auth_user and Supabase's auth.users. The addresses count as verified, and no e-mail\n" +
 			"is sent. It needs the key of a host or a cluster administrator; - reads the standard input.\n\n" +

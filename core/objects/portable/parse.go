@@ -17,10 +17,15 @@ type ParseInput struct {
 	Encoding      string `json:"encoding,omitempty" op:"query,max=64" doc:"the encoding of a file without a byte-order mark; UTF-8, else Windows-1252, if absent"`
 	Decimal       string `json:"decimal,omitempty" op:"query,max=8" doc:"the decimal mark of the numbers: a comma or a period"`
 	HeaderLine    int    `json:"header_line,omitempty" op:"query,min=0,max=1000000" doc:"the line with the names of the columns; detected if absent"`
+
+	Sheet        string `json:"sheet,omitempty" op:"query,max=128" doc:"the name or the position of a sheet in a workbook"`
+	TimeZone     string `json:"time_zone,omitempty" op:"query,max=64" doc:"the zone of times without an offset, or UTC"`
+	MatchColumns bool   `json:"match_columns,omitempty" op:"query" doc:"give columns the declared fields they resemble"`
+	References   string `json:"references,omitempty" op:"query,max=4096" doc:"one PATH=KEY per line, for targets by key"`
 	op.Buffered
 }
 
-// ParsedColumn is a column of a CSV file.
+// ParsedColumn is a column of a table.
 type ParsedColumn struct {
 	Position int    `json:"position" doc:"the position in the header, from 1"`
 	Name     string `json:"name" doc:"the name in the header"`
@@ -29,6 +34,8 @@ type ParsedColumn struct {
 	Kind     string `json:"kind" doc:"text, number, boolean, json, date-dmy, date-mdy or skip"`
 	Source   string `json:"source" doc:"where the kind comes from: option, contract, objects or cells"`
 	Example  string `json:"example" doc:"the beginning of the first cell that is not empty"`
+	// TargetKeys is a pointer, so that programs can compare columns.
+	TargetKeys *[]string `json:"target_keys,omitempty" doc:"for a reference without IDs: the unique keys of its targets"`
 }
 
 // ParsedRow is an item for Import, or the reason why a row is not one.
@@ -40,17 +47,31 @@ type ParsedRow struct {
 	Error   string `json:"error,omitempty" doc:"why the row cannot be imported"`
 	Warning string `json:"warning,omitempty" doc:"with key: why the row may miss its object, if the import creates one"`
 	Repeats int    `json:"repeats,omitempty" doc:"with key: the line of an earlier row with the same values, into whose object this one is merged"`
+
+	Links *RowLinks `json:"links,omitempty" doc:"how to import a row that refers to other rows; absent for others"`
+}
+
+// RowLinks describes a row whose data have placeholders for the IDs of the objects of other rows.
+type RowLinks struct {
+	Round   int            `json:"round" doc:"send the row after all in lower rounds; rows without links have round 0"`
+	Targets map[string]int `json:"targets" doc:"the index in rows for each text in data that stands for an ID"`
+	First   string         `json:"first,omitempty" doc:"in a cycle: the data to import in place of data"`
+	Patch   string         `json:"patch,omitempty" doc:"in a cycle: the merge patch to send after all rounds"`
 }
 
 // Parsed is the output of Parse.
 type Parsed struct {
-	Format   string         `json:"format" doc:"csv, json or package"`
+	Format   string         `json:"format" doc:"csv, xlsx, json or package"`
 	Encoding string         `json:"encoding" doc:"the encoding in which the file was read"`
-	Columns  []ParsedColumn `json:"columns" doc:"the columns of a CSV file"`
+	Columns  []ParsedColumn `json:"columns" doc:"the columns of a table"`
 	OrgID    urn.ID         `json:"org_id,omitempty" doc:"the organization that the objects will get; absent for personal objects, and if only the key names it"`
 	Keys     []string       `json:"keys" doc:"the active unique constraints of the type, which can be the key of the import"`
 	Notes    []string       `json:"notes" doc:"what was guessed or skipped, for the user to check"`
 	Rows     []ParsedRow    `json:"rows" doc:"all rows, in the order of the file"`
+
+	Sheets   []string          `json:"sheets,omitempty" doc:"the sheets of a workbook"`
+	Sheet    string            `json:"sheet,omitempty" doc:"the sheet that was read"`
+	Findings []op.GuardFinding `json:"findings,omitempty" doc:"likely mistakes, such as column-similar; absent if none"`
 }
 
 // MaxFileBytes is the size of the largest file for Parse, before and after decompression.
@@ -59,10 +80,13 @@ const MaxFileBytes = 32 << 20
 // Parse reads a file on a node, for clients that do not have the code of weir import.
 var Parse = op.NewComposite(Ops, op.Spec[ParseInput, Parsed]{
 	Name:    "parse",
-	Summary: "Read a CSV or JSON file as weir import does, and return its columns and rows.",
+	Schema:  2,
+	Summary: "Read a CSV, XLSX or JSON file as weir import does, and return its columns and rows.",
 	Doc: "The body is the file, which may be compressed with gzip. Nothing is stored; send the rows to object.import. The kinds of the columns come from " +
 		"the contracts and objects that you can read. A file can have 32 MiB, 100,000 rows of 1 MiB, and 1,000 columns, and its rows 64 MiB as JSON. " +
-		"An error about a column that lacks a usable name has its position in the field column.",
+		"A workbook can have 32 MiB when it is unpacked. " +
+		"An error about a column that lacks a usable name has its position in the field column. " +
+		"An error about one of several sheets lists them in the field sheets.",
 	Route:   "POST /v1/objects/parse",
 	Access:  op.Anyone("list"),
 	Faults:  []fault.Code{fault.ValidationFailed, fault.PayloadTooLarge, fault.NotFound},

@@ -1,0 +1,134 @@
+package bulk_test
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"testing"
+
+	"github.com/xuri/excelize/v2"
+
+	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/objects/portable"
+	"github.com/weir-store/weir/tests/testkit"
+)
+
+// LibreOffice 7.4, pandas 1.5 and psql 15 wrote these files from one table.
+func TestFilesOfOtherProgramsGiveTheSameObjects(t *testing.T) {
+	t.Parallel()
+
+	const (
+		schema = `{"properties":{"zip":{"type":"string"},"quantity":{"type":"integer"},"price":{"type":"number"},` +
+			`"rate":{"type":"number"},"active":{"type":"boolean"},"born":{"type":"string","format":"date"},` +
+			`"seen":{"type":["string","null"],"format":"date-time"}}}`
+		want = `[{"active":true,"barcode":"12345678901234567890","born":"1987-01-31","country":"NA",` +
+			`"name":"Müller, \"Jo\"","price":1234.5,"quantity":3,"rate":0.25,"seen":"2027-01-31T14:30:00Z","sku":"A-1",` +
+			`"zip":"01067"},{"active":false,"barcode":"7","country":"DE","name":"two\nlines","price":-0.1,` +
+			`"seen":"2027-07-01T00:00:05Z","sku":"A-2","zip":"10115"},` +
+			`{"born":"1900-03-01","quantity":12,"rate":-0.5,"sku":"A-3","zip":"80331"}]`
+	)
+
+	w := newWorld(t)
+	for _, name := range []string{"psql.csv", "pandas.csv", "pandas.xlsx", "libreoffice.csv", "libreoffice.xlsx"} {
+		content, err := os.ReadFile("testdata/programs/" + name)
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		w.Call(w.root, "contract.set", `{"type":%q,"schema":%s}`, name, schema)
+		parsed := w.ann.parsedData(portable.ParseInput{Type: name}, string(content))
+		w.ann.importText(0, name, string(content))
+		equal(t, w.ann.data(name), parsed)
+
+		got := canon.Value{Kind: canon.Array}
+		for _, o := range w.ann.export(portable.ExportInput{Type: name}) {
+			data, _ := canon.Parse(o.Data) // the store has parsed it
+			got.Elems = append(got.Elems, data)
+		}
+
+		if wanted, _ := canon.Parse([]byte(want)); !got.Equivalent(wanted) {
+			t.Errorf("the import of %s created\n%s, want\n%s", name, got.Append(nil), want)
+		}
+	}
+}
+
+func TestUserImportReadsAWorkbook(t *testing.T) {
+	t.Parallel()
+
+	w := newWorld(t)
+	book := excelize.NewFile()
+	_, err := book.NewSheet("Users")
+	err = errors.Join(err, book.SetSheetRow("Sheet1", "A1", &[]any{"cover"}),
+		book.SetSheetRow("Users", "A1", &[]any{"id", "email", "is_active"}),
+		book.SetSheetRow("Users", "A2", &[]any{17, "cem@example.org", true}), book.SaveAs(w.path("users.xlsx")))
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	out := w.root.weir(0, "user-import", w.path("users.xlsx"), "--sheet", "users", "--report", w.path("ids.csv"))
+	testkit.Contains(t, out, "1 created")
+	testkit.Contains(t, w.read("ids.csv"), "2,17,")
+}
+
+func TestColumnsThatResembleDeclaredFields(t *testing.T) {
+	t.Parallel()
+
+	w := newWorld(t)
+	w.Call(w.root, "contract.set", `{"type":"part","schema":{"properties":{"sku":{"title":"Article"},"a_b":{},"ab":{},`+
+		`"unit_price":{"type":"number"},"at":{"$ref":"#/$defs/at"}},"$defs":{"at":{"properties":{"zip_code":{}}}}}}`)
+	w.constrain(w.root, `{"type":"part","name":"sku","paths":["data.sku"],"per":"creator"}`)
+	w.ann.createOfType("part", `{"sku":"A-1","unit_price":1}`)
+
+	out := w.ann.importText(0, "part", "sku,Unit price\nA-1,4.20", "--key", "sku", "--dry-run")
+	testkit.Contains(t, out, `warning: column "Unit price" is not the declared field "unit_price"`, "--match-columns")
+
+	const file = "article,Unit price,At.Zip Code,A B\nA-1,4.20,x,y"
+
+	testkit.Contains(t, w.ann.importText(0, "part", file, "--key", "sku", "--match-columns"), `also resembles "ab"`)
+	equal(t, w.ann.data("part"), `{"A B":"y","at":{"zip_code":"x"},"sku":"A-1","unit_price":4.20}`)
+
+	out = w.ann.importText(0, "part", "unit_price,UnitPrice\n1,2", "--match-columns", "--dry-run")
+	testkit.Contains(t, out, "another column matches that field too")
+
+	parsed, err := w.ann.parse(portable.ParseInput{Type: "part"}, file)
+	if err != nil || len(parsed.Findings) != 4 {
+		t.Errorf("object.parse returned the findings %v and the error %v, want one for each column", parsed.Findings, err)
+	}
+}
+
+func TestUnchangedExportsChangeNothing(t *testing.T) {
+	t.Parallel()
+
+	w := newWorld(t)
+	artist := w.ann.createOfType("artist", `{"name":"Queen"}`)
+	w.ann.createOfType("album", fmt.Sprintf(`{"sku":"A","artist_id":%q,"text":"a\r\nb","n":3.0,"mixed":100,`+
+		`"at":"2027-01-31 14:30:00","lines":[{"n":1}],"version":"first"}`, artist))
+	w.ann.createOfType("album", `{"sku":"B","mixed":"200"}`)
+	w.ann.createOfType("album", `{"sku":"C","mixed":"x"}`)
+	w.Call(w.root, "contract.set", `{"type":"album","mode":"warn",`+
+		`"references":[{"path":"data.artist_id","type":"artist"}],`+
+		`"schema":{"properties":{"n":{"type":"integer"},"at":{"type":"string","format":"date-time"}}}}`)
+	w.constrain(w.root, `{"type":"album","name":"sku","paths":["data.sku"],"per":"creator"}`)
+
+	const columns = "id,type,version,owner_id,created_at,updated_at,data.sku,data.version,data.artist_id"
+
+	in := portable.RenderInput{Format: "csv", Columns: columns + ",data.artist_id->data.name,data.lines.n"}
+	in.Type = "album"
+	console, _ := w.ann.render(in, nil)
+
+	in.Format = "json"
+	in.Columns = columns
+	consoleJSON, _ := w.ann.render(in, nil)
+
+	w.ann.weir(0, "export", w.path("plain.csv"), "--type", "album")
+	w.ann.weir(0, "export", w.path("ids.csv"), "--type", "album", "--with-id")
+	for _, file := range []string{console, consoleJSON, w.read("plain.csv"), w.read("ids.csv")} {
+		testkit.Contains(t, w.ann.importText(0, "album", file, "--key", "sku"), "0 created, 3 unchanged")
+	}
+
+	testkit.Contains(t, w.ann.importText(0, "album", console, "--by-id"), "0 created, 3 unchanged")
+
+	// The columns of another system stay data.
+	w.ann.importText(0, "album", "sku,id,updated_at\nC,7,2020-01-01T00:00:00.000000Z", "--key", "sku")
+	testkit.Contains(t, w.ann.data("album"), `{"id":7,"mixed":"x","sku":"C","updated_at":"2020-01-01T00:00:00.000000Z"}`)
+}

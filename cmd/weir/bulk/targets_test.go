@@ -1,0 +1,120 @@
+package bulk_test
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects/portable"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/tests/testkit"
+)
+
+// bosses returns NAME>NAME for each object of a type, with the name of the target of its field boss.
+func (u *user) bosses(objectType string) string {
+	u.w.t.Helper()
+
+	text := func(data []byte, name string) string { return strings.Trim(string(canon.Peek(data, name)), `"`) }
+	all := u.export(portable.ExportInput{Paging: op.Paging{Limit: op.MaxLimit}})
+	names := map[string]string{}
+	for _, o := range all {
+		names[string(o.ID)] = text(o.Data, "name")
+	}
+
+	var pairs []string
+	for _, o := range all {
+		if o.Type == objectType {
+			pairs = append(pairs, text(o.Data, "name")+">"+names[text(o.Data, "boss")])
+		}
+	}
+
+	slices.Sort(pairs)
+
+	return strings.Join(pairs, " ")
+}
+
+func TestRowsReferToLaterRowsAndToEachOther(t *testing.T) {
+	t.Parallel()
+
+	const file = "number,name,boss\n1,Ada,2\n2,Bo,\n3,Cy,4\n4,Di,3\n5,Ed,5\n6,Flo,7\n7,Gus,9\n8,Hal,4.0\n"
+
+	w := newWorld(t)
+	for i, flags := range [][]string{
+		{"--id-from", "number", "--translate", "boss"},
+		{"--reference", "boss=number"},
+		{"--reference", "boss=number", "--key", "number"},
+	} {
+		staff := fmt.Sprint("staff", i)
+		w.Call(w.root, "contract.set", `{"type":%q,"schema":{"properties":{"boss":{"type":"string"}}},`+
+			`"references":[{"path":"data.boss","type":%[1]q}]}`, staff)
+		w.constrain(w.root, fmt.Sprintf(`{"type":%q,"name":"number","paths":["data.number"],"per":"creator"}`, staff))
+		testkit.Contains(t, w.ann.importText(1, staff, file, append(flags, "--dry-run")...), "6 to create, 2 would fail")
+
+		out := w.ann.importText(1, staff, file, append(flags, "--report", w.path(staff+".csv"))...)
+		testkit.Contains(t, out, "6 created, 2 failed", "line 7: boss: its target in line 8 was not imported")
+		equal(t, strings.Join(regexp.MustCompile(`(?m)^\d`).FindAllString(w.read(staff+".csv"), -1), ""), "23456789")
+
+		id := regexp.MustCompile(`import-\w+`).FindString(out)
+		testkit.Contains(t, w.ann.importText(1, staff, file, append(flags, "--resume", id)...), "6 created, 2 failed")
+		equal(t, w.ann.bosses(staff), "Ada>Bo Bo> Cy>Di Di>Cy Ed>Ed Hal>Di")
+	}
+
+	out := w.ann.importText(1, "staff2", file, "--reference", "boss=number", "--key", "number")
+	testkit.Contains(t, out, "6 unchanged")
+}
+
+func TestLaterRowWithOneKeyWinsOverADeferredOne(t *testing.T) {
+	t.Parallel()
+
+	w := newWorld(t)
+	w.constrain(w.root, `{"type":"staff","name":"n","paths":["data.n"],"per":"creator"}`)
+	w.ann.importText(0, "staff", "n,name,boss\n1,old,1\n1,new,2\n2,Bo,", "--key", "n", "--reference", "boss=staff:n")
+	equal(t, w.ann.bosses("staff"), "Bo> new>Bo")
+}
+
+func TestReferencesByTheKeysOfStoredObjects(t *testing.T) {
+	t.Parallel()
+
+	w := newWorld(t)
+	w.Call(w.root, "contract.set", `{"type":"album","schema":{},"references":[{"path":"data.boss","type":"artist"}]}`)
+	w.constrain(w.root, `{"type":"artist","name":"by_name","paths":["data.name"],"per":"creator","ignore_case":true}`)
+	id := w.ann.createOfType("artist", `{"name":"O'Neil%","country":"UK"}`)
+	w.ann.createOfType("artist", `{"name":"Queen","country":"UK"}`)
+	w.bob.createOfType("artist", `{"name":"Hidden"}`)
+	w.Call(w.bob, "object.transfer", `{"id":%q,"owner_id":"ann"}`, w.bob.createOfType("artist", `{"name":"Given"}`))
+
+	bait := w.Call(w.bob, "scope.create", `{"name":"bait"}`)["id"]
+	w.Call(w.bob, "scope.add_member", `{"id":%q,"principal_id":"ann","role":"editor"}`, bait)
+	w.Call(w.bob, "scope.project", `{"id":%q,"object_id":%q}`, bait, w.bob.createOfType("artist", `{"name":"Shared"}`))
+
+	file := fmt.Sprintf("name,boss\na,Queen\nb,o'neil%%\nc,%s\nd,Hidden\ne,Given\nf,Shared\n", id)
+	testkit.Contains(t, w.ann.importText(1, "album", file, "--dry-run"), "use --reference 'boss=by_name'")
+	testkit.Contains(t, w.ann.importText(1, "album", file, "--reference", "boss=by_name"),
+		"3 created, 3 failed", `line 5: boss: no readable object of the type artist has the name "Hidden"`)
+	w.ann.importText(0, "album", "name,boss->name\ng,Queen")
+	equal(t, w.ann.bosses("album"), "a>Queen b>O'Neil% c>O'Neil% g>Queen")
+
+	testkit.Contains(t, w.ann.importText(1, "album", "name,boss\nh,UK", "--reference", "boss=country"), "several objects")
+	testkit.Contains(t, w.ann.importText(fault.ExitUsage, "album", file, "--reference", "name=name"), "PATH=TYPE:KEY")
+}
+
+func TestNodeOrdersRowsThatReferToEachOther(t *testing.T) {
+	t.Parallel()
+
+	w := newWorld(t)
+	in := portable.ParseInput{Type: "staff", References: "boss=staff:n"}
+	parsed, err := w.ann.parse(in, "n,boss\n1,2\n2,2\n3,9\n")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	first := parsed.Rows[0].Links
+	second := parsed.Rows[1].Links
+	got := fmt.Sprint(first.Round, first.First, second.Round, second.First, second.Patch)
+	equal(t, regexp.MustCompile(`row:\w+:`).ReplaceAllString(got, "#"), `10{"n":2}{"boss":"#1"}`)
+	testkit.Contains(t, parsed.Rows[2].Error, "no readable object")
+}
