@@ -3,11 +3,13 @@ import { call, isAbort, Problem } from "../api.js";
 import { me } from "../session.js";
 import { changed } from "../ui/actions.js";
 import { button, fill, h, note } from "../ui/dom.js";
+import { warningsOf } from "../ui/findings.js";
 import { field, messageOf, select } from "../ui/form.js";
 import { readersOf } from "../ui/reasons.js";
 import { bytes, count, number, sentence } from "../ui/text.js";
 import { declareChanges } from "../ui/unsaved.js";
 import { here } from "../url.js";
+import { fileOptions, optionalFields } from "./import-options.js";
 import { ColumnList, findingList, firstRows, noteList, summary } from "./import-preview.js";
 import { RowSender } from "./import-rows.js";
 import { differsFromStored, proposeType } from "./import-type.js";
@@ -18,16 +20,13 @@ import { differsFromStored, proposeType } from "./import-type.js";
 /** The limit of object.parse. Browsers report the refusal of a running upload as a failure of the network. */
 const maxMebibytes = 32;
 
-const separators = { "": "Detect", ",": "Comma", ";": "Semicolon", tab: "Tab", "|": "Bar" };
-const decimalMarks = { "": "Detect", ".": "Period (1.5)", ",": "Comma (1,5)" };
 const levels = { read: "Read", write: "Read and change" };
-const encodings = ["utf-8", "utf-16le", "windows-1250", "windows-1251", "windows-1252", "iso-8859-15", "macintosh", "cp850", "shift_jis", "gbk", "big5", "euc-kr"];
 
 export class ImportDialog {
   /** @type {File | undefined} */
   #file;
   /** The user's choices, as members of object.parse. */
-  #options = { key: "", separator: "", encoding: "", decimal: "", header_line: "" };
+  #options = { key: "", ...fileOptions };
   #level = "read";
   /** Whether the type was only proposed from the name of the file. */
   #isProposed = true;
@@ -43,9 +42,11 @@ export class ImportDialog {
   #type = h("input", { spellcheck: "false", maxlength: 128, onchange: () => this.#changeType() });
   #key = h("select", { onchange: (event) => this.#set("key", event.target.value) });
   #keyField = field("Existing objects", this.#key);
-  /** @type {HTMLElement[]} The options that apply only to CSV. */
-  #tableFields = [];
-  #chosenFile = h("p", {}, "Drop a CSV or JSON file here.");
+  #sheet = h("select", { onchange: (event) => this.#reshape("sheet", event.target.value) });
+  #sheetField = field("Sheet", this.#sheet);
+  /** @type {[HTMLElement, (parsed: Parsed) => boolean][]} The options that apply only to some files. */
+  #optionalFields = [];
+  #chosenFile = h("p", {}, "Drop a CSV, XLSX or JSON file here.");
   #settings = h("div", { class: "region" });
   #preview = h("div", { class: "region" });
   #findings = h("div", { class: "region" });
@@ -83,7 +84,7 @@ export class ImportDialog {
   }
 
   #hasChoices() {
-    return this.#columns.options !== "" || Object.values(this.#options).some(Boolean);
+    return this.#columns.options + this.#columns.references !== "" || Object.values(this.#options).some(Boolean);
   }
 
   /** @param {DragEvent} event */
@@ -98,7 +99,7 @@ export class ImportDialog {
   #choose(file) {
     if (!file) return;
     this.#file = file;
-    this.#options = { key: this.#options.key, separator: "", encoding: "", decimal: "", header_line: "" };
+    this.#options = { key: this.#options.key, ...fileOptions };
     this.#columns.clear();
     fill(this.#chosenFile, h("strong", {}, h("bdi", {}, file.name)), " ", h("span", { class: "secondary" }, bytes(file.size)));
     fill(this.chooser, "Choose another file");
@@ -115,34 +116,25 @@ export class ImportDialog {
   }
 
   #controls() {
-    /** @param {"separator" | "encoding" | "header_line"} name */
-    const reshape = (name) => (/** @type {string} */ value) => {
-      this.#columns.clear();
-      this.#set(name, value);
-    };
-    const headerLine = h("input", { type: "number", min: 1, placeholder: "Detect", onchange: (event) => reshape("header_line")(event.target.value) });
     const level = select(levels, this.#level, (value) => {
       this.#level = value;
       this.#check();
     });
-    this.#tableFields = [
-      field("Separator", select(separators, "", reshape("separator"))),
-      field("Decimal mark", select(decimalMarks, "", (value) => this.#set("decimal", value))),
-      field("Header line", headerLine),
-    ];
+    this.#optionalFields = optionalFields(this.#set.bind(this), this.#reshape.bind(this));
+    this.#sheetField.hidden = true;
+
     return [
       h("div", { class: "import-options" },
         field("Type", this.#type),
+        this.#sheetField,
         this.#keyField,
         this.view.scope_id && !this.view.environment_id && field("Scope members may", level)),
-      h("div", { class: "import-options" },
-        field("Encoding", select({ "": "Detect", ...Object.fromEntries(encodings.map((name) => [name, name])) }, "", reshape("encoding"))),
-        this.#tableFields),
+      h("div", { class: "import-options" }, this.#optionalFields.map(([element]) => element)),
     ];
   }
 
   /**
-   * @param {"key" | "separator" | "encoding" | "decimal" | "header_line"} name
+   * @param {"key" | keyof typeof fileOptions} name
    * @param {string} value
    */
   #set(name, value) {
@@ -150,7 +142,18 @@ export class ImportDialog {
     this.#check();
   }
 
+  /**
+   * Sets an option that changes the positions of the columns.
+   * @param {keyof typeof fileOptions} name
+   * @param {string} value
+   */
+  #reshape(name, value) {
+    this.#columns.clear();
+    this.#set(name, value);
+  }
+
   #changeType() {
+    this.#columns.clearReferences();
     this.#isProposed = false;
     this.#isTyped = true;
     this.#type.value = this.#type.value.trim();
@@ -175,7 +178,7 @@ export class ImportDialog {
       this.#show(parsed);
       const trial = this.#sender(parsed, true);
       await trial.run(signal, () => this.#showProgress("Checking", trial));
-      this.#showResult(trial, parsed.notes);
+      this.#showResult(trial, parsed.notes, warningsOf(parsed));
       this.#submit.disabled = trial.errors.length === parsed.rows.length;
     } catch (error) {
       if (signal.aborted) return;
@@ -201,7 +204,9 @@ export class ImportDialog {
     }
     /** @param {string} type */
     const parse = (type) => {
-      const members = Object.entries({ ...this.#options, type, scope_id, environment_id, columns: this.#columns.options }).filter(([, value]) => value);
+      const { options: columns, references } = this.#columns;
+      const members = Object.entries({ ...this.#options, type, scope_id, environment_id, columns, references })
+        .filter(([, value]) => value);
       const layout = { whole: "file", type: "", query: members.map(([name]) => name) };
       return call("object.parse", { ...Object.fromEntries(members), file: new Blob([content]) }, { org, signal, layout });
     };
@@ -235,14 +240,27 @@ export class ImportDialog {
 
   /** @param {Parsed} parsed */
   #show(parsed) {
-    for (const element of this.#tableFields) element.hidden = parsed.format !== "csv";
+    for (const [element, applies] of this.#optionalFields) element.hidden = !applies(parsed);
+    this.#showSheets(parsed.sheets ?? [], parsed.sheet ?? "");
     this.#columns.show(parsed.columns);
     const keys = this.view.environment_id ? [] : parsed.keys; // constraints apply only outside of environments
     fill(this.#key, h("option", { value: "" }, "Create new ones only"), keys.map((name) => h("option", { value: name }, `Update by ${name}`)));
     this.#key.value = this.#options.key;
     this.#keyField.hidden = keys.length === 0;
     fill(this.#findings, noteList(parsed.notes));
-    fill(this.#preview, firstRows(parsed), note(`${count(parsed.rows.length, "row")} in ${parsed.encoding}. `, this.#destination(parsed)));
+
+    const place = parsed.sheet ? `the sheet ${parsed.sheet}` : parsed.encoding;
+    fill(this.#preview, firstRows(parsed), note(`${count(parsed.rows.length, "row")} in ${place}. `, this.#destination(parsed)));
+  }
+
+  /**
+   * @param {string[]} names
+   * @param {string} chosen
+   */
+  #showSheets(names, chosen) {
+    fill(this.#sheet, names.map((name) => h("option", { value: name }, name)));
+    this.#sheet.value = chosen;
+    this.#sheetField.hidden = names.length === 0 || (names.length === 1 && chosen !== "");
   }
 
   /**
@@ -284,13 +302,14 @@ export class ImportDialog {
   /**
    * @param {RowSender} sender
    * @param {string[]} notes
+   * @param {string[]} [warnings] about the file
    */
-  #showResult(sender, notes) {
+  #showResult(sender, notes, warnings = []) {
     this.#progress.hidden = true;
     fill(this.#status, h("strong", {}, summary(sender)));
     fill(this.#findings,
       sender.public?.read && h("p", { class: "warning" }, `The scope is public: ${readersOf(sender.public)} can read its objects.`),
-      [...sender.generalWarnings].map((text) => h("p", { class: "warning" }, sentence(text))),
+      [...warnings, ...sender.generalWarnings].map((text) => h("p", { class: "warning" }, sentence(text))),
       noteList(notes), findingList("error", sender.errors), findingList("warning", sender.warnings));
   }
 
@@ -301,6 +320,9 @@ export class ImportDialog {
     fill(this.#message, messageOf(error));
     const position = error instanceof Problem && /** @type {Row} */ (error.document).column;
     if (position) this.#columns.ask(position);
+
+    const sheets = error instanceof Problem && /** @type {Row} */ (error.document).sheets;
+    if (sheets) this.#showSheets(sheets, this.#options.sheet);
   }
 
   async #start() {

@@ -4,6 +4,7 @@ import { button, fill, h, note, save } from "../ui/dom.js";
 import { select } from "../ui/form.js";
 import { table } from "../ui/table.js";
 import { count, number, sentence } from "../ui/text.js";
+import { withTargets } from "./import-rows.js";
 
 /** @typedef {import("./import-rows.js").Parsed} Parsed */
 /** @typedef {Parsed["columns"][number]} ParsedColumn */
@@ -22,7 +23,9 @@ const sources = { option: "your choice", contract: "the contract", objects: "sto
 /** The controls for the path and the kind of one column. */
 class ColumnRow {
   /** What the user has chosen; empty for what the node proposes. */
-  chosen = { path: "", kind: "" };
+  chosen = { path: "", kind: "", key: "" };
+  /** The path in the newest reading. */
+  proposed = "";
 
   /**
    * @param {ParsedColumn} column
@@ -31,20 +34,32 @@ class ColumnRow {
   constructor({ name, position, path, example }, change) {
     this.name = name;
     this.position = position;
-    /** @param {"path" | "kind"} member @param {string} value */
+    /** @param {"path" | "kind" | "key"} member @param {string} value */
     const choose = (member, value) => {
       this.chosen[member] = value.trim();
+      if (member !== "key") this.chosen.key = ""; // the column may no longer be that reference
       change();
     };
     this.path = h("input", { value: path, spellcheck: "false", "aria-label": `Path of ${name}`, onchange: (event) => choose("path", event.target.value) });
     this.kind = select(kinds, "text", (value) => choose("kind", value), { "aria-label": `Kind of ${name}` });
     this.source = h("span", { class: "note" });
-    this.element = h("li", {}, h("div", {}, h("strong", {}, h("bdi", {}, name)), h("bdi", { class: "note" }, example)), this.path, this.kind, this.source);
+    this.key = select({}, "", (value) => choose("key", value), { "aria-label": `Targets of ${name}`, hidden: true });
+
+    const title = h("div", {}, h("strong", {}, h("bdi", {}, name)), h("bdi", { class: "note" }, example));
+    this.element = h("li", {}, title, this.path, this.kind, this.source, this.key);
   }
 
   /** @param {ParsedColumn} column */
-  show({ path, kind, source }) {
-    if (this.path.value === "") this.path.value = path;
+  show({ path, kind, source, target_keys: keys = [] }) {
+    const isProposed = this.path.value === this.proposed && !this.chosen.path;
+    if (this.path.value === "" || isProposed) this.path.value = path;
+    this.proposed = path;
+
+    const choices = keys.map((name) => h("option", { value: name }, `Find the targets by ${name}`));
+    fill(this.key, h("option", { value: "" }, "The cells are IDs"), choices);
+    this.key.value = this.chosen.key;
+    this.key.hidden = keys.length === 0;
+
     this.kind.value = kind;
     this.element.classList.toggle("skipped", kind === "skip");
     fill(this.source, sources[source]);
@@ -54,6 +69,11 @@ class ColumnRow {
   get option() {
     const { path, kind } = this.chosen;
     return (path || kind) && `#${this.position}=${path}:${kind}`;
+  }
+
+  /** The line for the member references of object.parse; empty without a choice. */
+  get reference() {
+    return this.chosen.key && `${this.proposed}=${this.chosen.key}`;
   }
 }
 
@@ -72,6 +92,15 @@ export class ColumnList {
 
   get options() {
     return [...this.#rows.values()].map((row) => row.option).filter(Boolean).join("\n");
+  }
+
+  get references() {
+    return [...this.#rows.values()].map((row) => row.reference).filter(Boolean).join("\n");
+  }
+
+  /** Forgets the keys of targets, which belong to the contract of one type. */
+  clearReferences() {
+    for (const row of this.#rows.values()) row.chosen.key = "";
   }
 
   /** Forgets the columns and their choices, since their positions are about to change. */
@@ -112,7 +141,10 @@ export class ColumnList {
  * @param {Parsed} parsed
  */
 export function firstRows({ rows, columns }) {
-  const first = rows.filter((row) => row.data).slice(0, shownRows).map((row) => ({ line: row.line, data: parse(row.data ?? "") }));
+  /** @param {number} index */
+  const nameOf = (index) => `the object of line ${rows[index].line}`;
+  const first = rows.filter((row) => row.data).slice(0, shownRows)
+    .map((row) => ({ line: row.line, data: parse(withTargets(row, row.data ?? "", nameOf)) }));
   if (first.length === 0) return false;
   const present = new Set(first.flatMap((row) => Object.keys(row.data)));
   const inFileOrder = columns.map((c) => c.pointer.split("/")[2].replaceAll("~1", "/").replaceAll("~0", "~")).filter((name) => present.has(name));

@@ -12,11 +12,39 @@ const maxItems = 500;
 const maxBytes = 512 << 10;
 const maxNames = 9990;
 
+/** @param {ParsedRow} row */
+const roundOf = (row) => row.links?.round ?? 0;
+
 /** @param {unknown} error */
 const isTooLarge = (error) => error instanceof Problem && /^(payload-too-large|limit-exceeded|evaluation-limit)$/.test(error.document.code ?? "");
 
 /**
- * Returns the batches of some rows.
+ * Returns a JSON text of a row with other values in place of the placeholders for the rows that it refers to.
+ * @param {ParsedRow} row
+ * @param {string} text
+ * @param {(index: number) => string | null} valueOf
+ */
+export function withTargets({ links }, text, valueOf) {
+  if (!links) return text;
+
+  return text.replace(/"(row:\w+:\d+)"/g, (found, name) =>
+    (Object.hasOwn(links.targets, name) ? JSON.stringify(valueOf(links.targets[name])) : found));
+}
+
+/**
+ * Reports whether a JSON Pointer into an item names a placeholder.
+ * @param {ParsedRow} row
+ * @param {string} pointer
+ */
+function isTarget({ data, links }, pointer) {
+  const names = pointer.split("/").slice(2).map((name) => name.replaceAll("~1", "/").replaceAll("~0", "~"));
+  const value = names.reduce((outer, name) => outer?.[name], JSON.parse(data ?? "{}"));
+
+  return typeof value === "string" && Object.hasOwn(links?.targets ?? {}, value);
+}
+
+/**
+ * Returns the batches of some rows. A batch has only rows of one round.
  * @param {ParsedRow[]} rows
  */
 function batchesOf(rows) {
@@ -24,10 +52,11 @@ function batchesOf(rows) {
   /** @type {ParsedRow[][]} */
   const batches = [];
   let last = { rows: /** @type {ParsedRow[]} */ ([]), bytes: Infinity, names: 0 };
-  for (const row of rows) {
+  for (const row of [...rows].sort((a, b) => roundOf(a) - roundOf(b))) {
     const bytes = encoder.encode(`${row.data}${row.reason}${row.type}`).length + 100;
     const names = (row.data ?? "").split('":').length + 3;
-    if (last.rows.length === maxItems || last.bytes + bytes > maxBytes || last.names + names > maxNames) {
+    const isFull = last.rows.length === maxItems || last.bytes + bytes > maxBytes || last.names + names > maxNames;
+    if (isFull || roundOf(row) !== roundOf(last.rows[0])) {
       last = { rows: [], bytes: 0, names: 0 };
       batches.push(last.rows);
     }
@@ -58,6 +87,10 @@ export class RowSender {
   uncertain = false;
   /** @type {Output<"object.import">["public"]} */
   public;
+  /** @type {Map<ParsedRow, Result>} The results of the rows that were imported. */
+  #imported = new Map();
+  /** @type {ParsedRow[]} The rows in cycles whose objects still lack a reference. */
+  #incomplete = [];
 
   /**
    * @param {Parsed} parsed
@@ -76,7 +109,7 @@ export class RowSender {
   }
 
   get complete() {
-    return this.batches.length === 0;
+    return this.batches.length + this.#incomplete.length === 0;
   }
 
   /**
@@ -86,7 +119,20 @@ export class RowSender {
    */
   async run(signal, goOn) {
     while (!this.complete && goOn()) {
-      const rows = this.batches[0];
+      if (this.batches.length === 0) {
+        await this.#closeCycle(this.#incomplete[0], signal);
+        this.#incomplete.shift();
+        continue;
+      }
+
+      const rows = this.batches[0].filter((row) => this.#hasTargets(row, row.links?.first ?? row.data ?? ""));
+      this.sent += this.batches[0].length - rows.length;
+      this.batches[0] = rows;
+      if (rows.length === 0) {
+        this.batches.shift();
+        continue;
+      }
+
       this.uncertain = true;
       try {
         this.#count(rows, await this.#send(rows, signal));
@@ -99,20 +145,92 @@ export class RowSender {
   }
 
   /**
+   * Reports whether the rows that a text of a row refers to were imported. If not, the row fails.
+   * @param {ParsedRow} row
+   * @param {string} text
+   */
+  #hasTargets(row, text) {
+    const { rows } = this.parsed;
+    const missing = Object.entries(row.links?.targets ?? {})
+      .find(([name, index]) => text.includes(`"${name}"`) && !this.#imported.has(rows[index]));
+    if (!missing) return true;
+
+    const problem = `its target in line ${rows[missing[1]].line} was not imported; correct that row`;
+    this.#failLate(row, problem);
+
+    return false;
+  }
+
+  /**
+   * Records an error, also for a row whose object was written already.
+   * @param {ParsedRow} row
+   * @param {string} text
+   */
+  #failLate(row, text) {
+    const suffix = this.#imported.has(row) ? ". The object was written without its reference" : "";
+    this.errors.push({ line: row.line, text: text + suffix });
+  }
+
+  /**
+   * Returns a text of a row with the IDs of its targets. A dry run has null for new objects.
+   * @param {ParsedRow} row
+   * @param {string} text
+   */
+  #linked(row, text) {
+    return withTargets(row, text, (index) => this.#imported.get(this.parsed.rows[index])?.id ?? null);
+  }
+
+  /**
+   * Writes the references that a row was imported without. With a key, the store finds out whether that is a change.
+   * @param {ParsedRow} row
+   * @param {AbortSignal} signal
+   */
+  async #closeCycle(row, signal) {
+    const patch = row.links?.patch ?? "";
+    if (!this.#hasTargets(row, patch)) return;
+
+    const first = /** @type {Result} */ (this.#imported.get(row));
+    const idempotencyKey = `${this.request}-cycle-${first.id}-${row.line}`;
+    if (this.input.key && first.status !== "created") {
+      const [result] = await this.#send([{ ...row, links: row.links && { ...row.links, first: row.data } }], signal,
+        idempotencyKey);
+      if (result.error) this.#failLate(row, this.#cause(result.error));
+      if (first.status === "unchanged" && result.status === "updated") {
+        this.counts.unchanged--;
+        this.counts.updated++;
+      }
+
+      return;
+    }
+
+    try {
+      const headers = { "Content-Type": "application/merge-patch+json", "X-Request-Id": this.request };
+      await call("object.patch", { id: first.id, body: this.#linked(row, patch) },
+        { signal, org: this.org, layout: { whole: "body", type: "" }, headers, idempotencyKey });
+    } catch (error) {
+      if (!(error instanceof Problem) || error.transient || error.status >= 500) throw error;
+      this.#failLate(row, error.message);
+    }
+  }
+
+  /**
    * The data stay text, so that no number and no name passes through an object of JavaScript.
    * @param {ParsedRow[]} rows
    * @param {AbortSignal} signal
+   * @param {string} idempotencyKey The first half of a batch keeps its key, so the store never runs both.
    */
-  async #send(rows, signal) {
-    const items = rows.map((row) => `{"data":${row.data},${JSON.stringify({ type: row.type ?? this.type, reason: row.reason }).slice(1)}`);
+  async #send(rows, signal, idempotencyKey = `${this.request}-${this.sent}`) {
+    const items = rows.map((row) => {
+      const data = this.#linked(row, (!this.input.dry_run && row.links?.first) || (row.data ?? ""));
+      return `{"data":${data},${JSON.stringify({ type: row.type ?? this.type, reason: row.reason }).slice(1)}`;
+    });
     const body = `{"items":[${items.join(",")}],${JSON.stringify({ dry_run: false, ...this.input }).slice(1)}`;
     const output = await call("object.import", { body }, {
       signal,
       org: this.org,
       layout: { whole: "body", type: "" },
       headers: { "Content-Type": "application/json", "X-Request-Id": this.request },
-      // The first half of a batch keeps its key, so the store never runs both.
-      idempotencyKey: `${this.request}-${this.sent}`,
+      idempotencyKey,
     });
 
     this.public ??= output.public;
@@ -149,15 +267,24 @@ export class RowSender {
    * @param {ParsedRow} row
    * @param {Result} result
    */
-  #add({ line, warning, repeats }, result) {
+  #add(row, result) {
+    const { line, warning, repeats } = row;
     let { status } = result;
+    const isAboutNulls = this.input.dry_run && result.error?.errors?.every((e) => isTarget(row, e.pointer ?? ""));
+    if (isAboutNulls && result.error?.errors?.length) status = "created";
     if (status === "created" && repeats && this.input.dry_run) status = "updated"; // a dry run forgets the earlier batches
     if (status !== "created" && status !== "updated" && status !== "unchanged") {
       this.errors.push({ line, text: this.#cause(result.error) });
       return;
     }
+
     this.counts[status]++;
-    const texts = [result.warning, status === "created" && warning, repeats && `has the key of line ${repeats}, and is merged into its object`];
+    this.#imported.set(row, result);
+    if (row.links?.patch && !this.input.dry_run) this.#incomplete.push(row);
+
+    const unmoved = result.shared === false && "to move it, use weir import --move";
+    const repetition = repeats && `has the key of line ${repeats}, and is merged into its object`;
+    const texts = [result.warning, unmoved, status === "created" && warning, repetition];
     const text = texts.filter(Boolean).join("; ");
     if (text) this.warnings.push({ line, text });
   }

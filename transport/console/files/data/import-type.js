@@ -17,7 +17,7 @@ function singular(word) {
  * @param {import("../api.js").Options} options
  */
 export async function proposeType(fileName, options) {
-  const stem = fileName.toLowerCase().replace(/(\.(csv|tsv|txt|json|jsonl|ndjson|gz))+$/, "").replace(/[\s_.(-][\d\s_.()-]*$/, "");
+  const stem = fileName.toLowerCase().replace(/(\.(csv|tsv|txt|json|jsonl|ndjson|xlsx|xlsm|gz))+$/, "").replace(/[\s_.(-][\d\s_.()-]*$/, "");
   const type = stem.split(/[^\p{L}\p{M}\p{N}_-]+/u).filter(Boolean).join("_").slice(0, 40) || "item";
   if (singular(type) === type) return type;
   const stored = await call("object.count", { type }, options).catch(() => ({ count: 0 })); // the preview reports a failure
