@@ -32,8 +32,14 @@ const (
 	copiesOfPart    = 4
 )
 
+const (
+	stringsPart = "xl/sharedStrings.xml"
+	// maxElements is the size of the tree of each other part. A workbook has at most 65,490 styles.
+	maxElements = 500_000
+)
+
 // outlineParts are the parts that excelize gets. It keeps them in memory, and has no limit for their trees.
-var outlineParts = []string{"_rels/.rels", "xl/workbook.xml", "xl/styles.xml", "xl/sharedStrings.xml"}
+var outlineParts = []string{"_rels/.rels", "xl/workbook.xml", "xl/styles.xml", stringsPart}
 
 // workbook is an XLSX file without the cells of its sheets.
 type workbook struct {
@@ -263,8 +269,16 @@ func (w *workbook) readTree(name string) ([]byte, error) {
 	}
 
 	elements := bytes.Count(content, []byte("<")) - bytes.Count(content, []byte("</"))
+	size := elements*elementMemory + bytes.Count(content, []byte("="))*attributeMemory
+	if name == stringsPart {
+		return content, w.hold(size)
+	}
 
-	return content, w.hold(elements*elementMemory + bytes.Count(content, []byte("="))*attributeMemory)
+	if elements > maxElements {
+		return nil, fmt.Errorf("is a workbook with too many styles, names or sheets; %w", ErrLargeWorkbook)
+	}
+
+	return content, w.hold(2 * size) // a style is larger than a text
 }
 
 // readOutline reads all but the cells.
