@@ -26,7 +26,9 @@ export const fileOptions = {
 export function optionalFields(set, reshape) {
   const match = select(columnNames, "", (value) => set("match_columns", value));
   const ownZone = Intl.DateTimeFormat().resolvedOptions().timeZone;
-  const zones = Object.fromEntries([ownZone, ...Intl.supportedValuesOf("timeZone")].map((name) => [name, name]));
+  /** @type {string[]} */
+  const allZones = /** @type {any} */ (Intl).supportedValuesOf?.("timeZone") ?? [];
+  const zones = Object.fromEntries([ownZone, ...allZones].map((name) => [name, name]));
   const zone = select({ "": "UTC", ...zones }, "", (value) => set("time_zone", value));
   const encodingNames = { "": "Detect", ...Object.fromEntries(encodings.map((name) => [name, name])) };
   const encoding = select(encodingNames, "", (value) => reshape("encoding", value));

@@ -50,11 +50,12 @@ class ColumnRow {
   }
 
   /** @param {ParsedColumn} column */
-  show({ path, kind, source, target_keys: keys = [] }) {
+  show({ path, kind, source, target_keys }) {
     const isProposed = this.path.value === this.proposed && !this.chosen.path;
     if (this.path.value === "" || isProposed) this.path.value = path;
     this.proposed = path;
 
+    const keys = target_keys ?? [];
     const choices = keys.map((name) => h("option", { value: name }, `Find the targets by ${name}`));
     fill(this.key, h("option", { value: "" }, "The cells are IDs"), choices);
     this.key.value = this.chosen.key;
