@@ -20,6 +20,7 @@ type ListInput struct {
 	Include   string `json:"include,omitempty" op:"query,enum=tombstoned" doc:"tombstoned: also list your deleted objects"`
 	Order     string `json:"order,omitempty" op:"query,max=4096" doc:"up to three paths, such as -data.due,data.author->data.name; a minus reverses one, lower(PATH) ignores case, and referrers(TYPE:PATH) is their number; the default is created_at, oldest first, or with search the best hit first"`
 	AllData   bool   `json:"all_data,omitempty" op:"query" doc:"list the objects of all owners, of one type; requires the permission data.read"`
+	Accepted  bool   `json:"accepted,omitempty" op:"query" doc:"omit objects that you read only by an offer, unless the call names their scope or organization"`
 
 	CreatedAfter  state.Time `json:"created_after,omitzero" op:"query" doc:"list only objects created after this time"`
 	CreatedBefore state.Time `json:"created_before,omitzero" op:"query" doc:"list only objects created before this time"`
@@ -38,6 +39,9 @@ func (in *ListInput) validate() *fault.Fault {
 	}
 	return in.CheckAllData()
 }
+
+// OmitsOffers implements op.OfferOmitter. With all_data, the caller reads no object by an offer.
+func (in ListInput) OmitsOffers() bool { return in.Accepted && !in.AllData }
 
 // VisibleTo returns the query for the objects that the caller can see.
 func (in *ListInput) VisibleTo(v *op.View) op.ObjectQuery {
