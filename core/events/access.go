@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/connector"
 	"github.com/weir-store/weir/core/identity/relation"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/registry/contract"
 	"github.com/weir-store/weir/core/rules"
@@ -50,7 +51,11 @@ func changesAccess(v *op.View, e *Event, scope urn.ID) bool {
 	case op.EntityScope:
 		return e.Type != "scope.created" && countsInOrg(v, e) && (changesPublicAccess(v, e, scope) || readBeforeOrAfter(v, e))
 	case op.EntityObject:
-		return (e.Entry.Action == owned.ActionTransfer && readBeforeOrAfter(v, e)) || suspendsGrant(v, e)
+		return (e.Entry.Action == owned.ActionTransfer && readBeforeOrAfter(v, e)) || suspendsGrant(v, e) ||
+			(isRollback(e) && changesUnseen(v, e, e.TargetID))
+	case tenancy.EntityProjection:
+		p, ok := tenancy.FindProjection(v.Now, e.TargetID)
+		return ok && changesUnseen(v, e, p.ObjectID)
 	case consent.Entity:
 		return grantReachesCaller(v, e, urn.ID(e.Fact(factReceiver)))
 	case contract.Entity:
@@ -59,6 +64,14 @@ func changesAccess(v *op.View, e *Event, scope urn.ID) bool {
 		return Visible(v, e)
 	}
 	return false
+}
+
+// changesUnseen reports whether an event that the caller cannot see has given or ended its access to an object, as a
+// share into a scope above its own does. The creation of the object has an event of its own.
+func changesUnseen(v *op.View, e *Event, object urn.ID) bool {
+	h, ok := objects.Find(v.Now, object)
+
+	return ok && h.CreatedAt != e.Time && !Visible(v, e) && changesReading(v, e, op.Object(object))
 }
 
 // grantReachesCaller reports whether the receiver of the grant that an event is about stands for the caller.

@@ -16,6 +16,7 @@ import (
 
 func TestEventsOfGrantedObjects(t *testing.T)   { playStories(t, "grants") }
 func TestEventsOfInheritedObjects(t *testing.T) { playStories(t, "through") }
+func TestEventsForCopies(t *testing.T)          { playStories(t, "copies") }
 
 // playStories plays a file of testdata. It has two more callers, whose operation is the name of a user: listed calls
 // event.list, and streamed calls event.stream. Both return the events as type:name@version.

@@ -28,12 +28,14 @@ type StreamInput struct {
 	// These two are for clients that keep a list up to date.
 	AccessChanges bool `json:"access_changes,omitempty" op:"query,schema=2" doc:"also send the event access.changed, whatever the filters are, when your access may have changed by an event that you do not get"`
 	OutsideScope  bool `json:"outside_scope,omitempty" op:"query,schema=2" doc:"with scope_id or through: also send the events that the stream would have without each of them"`
+
+	AllData bool `json:"all_data,omitempty" op:"query,schema=5" doc:"also send the events about the objects of all owners from now on, without their actors and details; requires the permission data.read"`
 }
 
 // Stream sends the events that the caller may see as they happen.
 var Stream = op.NewFeed[StreamInput, Event](Ops, op.Spec[StreamInput, op.Raw]{
 	Name:    "stream",
-	Schema:  4,
+	Schema:  5,
 	Summary: "Follow the events that you may see, as they happen.",
 	Doc: "The response consists of server-sent events. Each has an id, with which the stream resumes on any node without a missing or " +
 		"repeated event. The stream ends when your credential expires or is revoked, or after the last event up to until. " +
@@ -67,6 +69,10 @@ var Stream = op.NewFeed[StreamInput, Event](Ops, op.Spec[StreamInput, op.Raw]{
 
 // Validate is Filter.Validate, except that OutsideScope lets a stream have both a scope and targets.
 func (in *StreamInput) Validate() *fault.Fault {
+	if invalid := in.checkAllData(); invalid != nil {
+		return invalid
+	}
+
 	f := in.Filter
 	if in.OutsideScope {
 		f.ScopeID = ""
@@ -123,6 +129,8 @@ func (in *StreamInput) show(v *op.View, at streamPosition, e *Event) (Event, boo
 		return Event{}, false
 	case in.AccessChanges && (changesAccess(v, e, in.ScopeID) || in.changesTargets(v, e)):
 		return accessNotice(v, e), true
+	case in.AllData:
+		return in.showAllData(v, e)
 	case in.ScopeID == "" && in.Through == "":
 		return in.showPublicObject(v, e)
 	}

@@ -24,6 +24,7 @@ import (
 // allDataInputs has an input for each operation with all_data. OBJECT and REQUEST stand for its targets.
 var allDataInputs = map[string]string{
 	"contract.check":  `{"type":"card","schema":{},"all_data":true}`,
+	"event.stream":    `{"all_data":true}`,
 	"object.count":    `{"type":"card","all_data":true}`,
 	"object.export":   `{"type":"card","ids":"OBJECT","all_data":true}`,
 	"object.get":      `{"id":"OBJECT","all_data":true}`,
