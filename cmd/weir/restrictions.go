@@ -37,6 +37,7 @@ var refusals = map[string]refusal{
 	"weir erasure create":      {orgFlag, "the subject is erased in the whole cluster", "omit it, or remove the member with weir membership admin-remove"},
 	"weir impersonation start": {orgFlag, "an impersonation covers all that the user can see", "pass it to the calls under the impersonation"},
 	"weir login":               {callerFlags, "a context does not save it", "pass it to each command, or log in with a restricted API key"},
+	"weir mirror":              {[]string{"branch"}, "a mirror follows the live objects", "omit it, or use weir export"},
 	"weir model apply":         wholeModel,
 	"weir model diff":          wholeModel,
 	"weir model pull":          wholeModel,

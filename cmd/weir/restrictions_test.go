@@ -39,6 +39,7 @@ var calling = map[string]string{
 	"impersonation start": "--user-id ann --reason ticket-4711", "import": "rows.jsonl --type note", "job work": "--queue q --exec true", "login": "", "mcp": "",
 	"object create": "--type note --data {}", "object edit": "obj_" + someDigits, "object list": "", "event tail": "",
 	"principal give-role": "ann admin", "principal permit": "ann --permission audit.read", "object rewrite": "note --jq .",
+	"mirror":      "--to postgres://127.0.0.1:1/copy --type note",
 	"model apply": "model.yaml --yes", "model diff": "model.yaml", "model pull": "",
 	"secret import": "app.env", "secret run": "--env-file refs.env -- true", "user export": "", "user import": "users.jsonl", "whoami": "",
 }

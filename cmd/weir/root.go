@@ -20,6 +20,7 @@ import (
 	"github.com/weir-store/weir/cmd/weir/handbook"
 	"github.com/weir-store/weir/cmd/weir/launch"
 	"github.com/weir-store/weir/cmd/weir/login"
+	"github.com/weir-store/weir/cmd/weir/mirror"
 	"github.com/weir-store/weir/cmd/weir/models"
 	"github.com/weir-store/weir/cmd/weir/obs"
 	"github.com/weir-store/weir/cmd/weir/output"
@@ -74,7 +75,7 @@ type commandGroup struct {
 
 // commandGroups returns the commands that are not nouns.
 func commandGroups(target *remote.Target) []commandGroup {
-	files := bulk.Commands(target)
+	files := append(bulk.Commands(target), mirror.Command(target))
 	for _, c := range files {
 		verbs.CompleteTypes(c, "type", target)
 	}

@@ -8,7 +8,7 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
-// A caller that lists objects with all_data sees no events about those of other owners. A stream with all_data names
+// A caller that lists objects with all_data sees no events about other owners' objects. A stream with all_data names
 // the objects that have changed, and no more: the caller reads them by a list, which the audit trail records.
 
 // checkAllData returns a fault if a stream has all_data, and a filter that a call with all_data cannot have.

@@ -46,7 +46,7 @@ trap stop_jobs EXIT
 
 // ownTests are the pages that TestGuides skips, mostly because their tests provide more than an empty folder.
 var ownTests = []string{
-	"applications.md", "deployments.md", "plugins.md", "postgresql.md", "secret-rotation.md", "walkthrough.md",
+	"applications.md", "deployments.md", "plugins.md", "postgresql.md", "secret-rotation.md", "sql.md", "walkthrough.md",
 	"pruning.md", // cmd/weir has a store with old entries
 	// The names of their tests count for tests/matrix.
 	"contracts.md", "environments.md", "federation.md", "import-export.md", "notifications.md", "pipelines.md", "queries.md", "redaction.md",
