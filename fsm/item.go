@@ -24,6 +24,12 @@ func (e *execution) runItems() error {
 	e.references = op.Resolver{}
 
 	for i := range e.command.Items {
+		if id := e.command.Items[i].ChosenID; id != "" {
+			e.tx.ReserveID(id)
+		}
+	}
+
+	for i := range e.command.Items {
 		err := e.runCharged(i)
 		if e.tx.Masks.Exceeded() {
 			return refusal(op.TooManyMasks())
@@ -62,6 +68,7 @@ func (e *execution) runItem(item *entry.Item) error {
 	}
 
 	e.tx.SetOperation(o.Name)
+	e.tx.ChosenID = item.ChosenID
 	out, err := executeWithinOverdraft(e.tx, o, in, decision)
 	if err != nil {
 		return handlerError(e.explainToPublic(err, item), o, in, decision)

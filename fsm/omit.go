@@ -47,6 +47,10 @@ func (m *Machine) omitCopies(tx *op.Tx, c *entry.Command, outputs [][]byte) (sto
 			inputs = nil // the repeat of an after-hook can have another input
 		}
 
+		if c.HasChosenIDs() {
+			inputs = nil // the content of a repeat has other IDs
+		}
+
 		var kept []byte
 		for _, member := range copies {
 			found, ok := findSource(tx.View(), &member, inputs)

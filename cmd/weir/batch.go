@@ -19,7 +19,8 @@ func newBatch(target *remote.Target) *cobra.Command {
 		Use: "batch", Short: "Run several operations atomically", Args: noArguments,
 		Long: "Batch reads {\"operations\": [{\"op\": NAME, \"input\": {...}}, ...]} and runs all of the operations or none of\n" +
 			"them, in one log entry. Write {\"$result\": [0, \"id\"]} in place of an id to use the id that the first operation\n" +
-			"returned.",
+			"returned. To put the ID of a new object into data, name the place beside input:\n" +
+			"\"ids\": {\"/data/invoice_id\": 0}.",
 		Example: "  weir batch --file changes.json",
 	}
 	c.Flags().StringVarP(&file, "file", "f", "-", "JSON file of operations; - reads the standard input")

@@ -34,10 +34,9 @@ var Visible = op.NewQuery(Ops, op.Spec[VisibleInput, op.Page[Seen]]{
 	Schema:  2,
 	Route:   "GET /v1/access/visible",
 	Access:  op.Anyone("list"),
-	Faults:  []fault.Code{fault.PermissionDenied},
+	Faults:  []fault.Code{fault.PermissionDenied, fault.InvalidCursor},
 	Example: VisibleInput{Type: "note"},
 	Result:  op.NewPage([]Seen{{ObjectID: sample.Object, Level: op.Read}}, ""),
-	Cursor:  []string{urn.PrefixObject},
 }, func(v *op.View, in VisibleInput) (op.Page[Seen], error) {
 	about := cmp.Or(in.PrincipalID, v.Caller.ID)
 	if about != v.Caller.ID {
@@ -49,14 +48,16 @@ var Visible = op.NewQuery(Ops, op.Spec[VisibleInput, op.Page[Seen]]{
 			Metadata: []fault.Member{{Name: "asked_action", Value: "list"}, {Name: "as_of", Value: strconv.FormatUint(v.Revision(), 10)}},
 		})
 	}
+
 	g := op.ObjectQuery{
-		Principal: about, Time: v.At, Past: v.Past(), Environment: v.Environment(), OrgID: v.OrgID(), Type: in.Type, After: urn.ID(in.Cursor),
+		Principal: about, Time: v.At, Past: v.Past(), Environment: v.Environment(), OrgID: v.OrgID(), Type: in.Type,
 		Homed: op.IncludeHomed,
 	}
 	if about == v.Caller.ID {
 		g = v.AsCaller(g)
 	}
-	walk := v.Authorizer.Visible(v.View, objects.Ordered(g, in.Order))
-	defer walk.Close()
-	return op.EagerPageOfObjects(walk, in.Paging, func(id urn.ID) (Seen, bool) { return Seen{id, walk.Level()}, true }), nil
+
+	show := func(id urn.ID, level op.Level) (Seen, bool) { return Seen{id, level}, true }
+
+	return objects.PageOfVisible(v, v.View, objects.Ordered(g, in.Order), in.Paging, show)
 })

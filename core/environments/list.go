@@ -6,6 +6,7 @@ import (
 
 	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/access/owned"
+	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/record"
@@ -86,24 +87,23 @@ type Object struct {
 var Objects = op.NewQuery(Ops, op.Spec[ObjectsInput, op.Page[Object]]{
 	Name: "objects", Summary: "List the objects in an environment, and those shared into it.", Route: "GET /v1/environments/{id}/objects",
 	Doc:    "For their content, use object.list with environment_id.",
-	Access: store.Seen("list"), Cursor: []string{urn.PrefixObject}, Example: ObjectsInput{Input: Input{Example.ID}, Origin: created},
-	Result: op.NewPage([]Object{{ID: sample.Object, Type: "note", Origin: created, OwnerID: "alice", Version: 1, UpdatedAt: sample.Time}}, ""),
+	Access: store.Seen("list"), Faults: []fault.Code{fault.InvalidCursor},
+	Example: ObjectsInput{Input: Input{Example.ID}, Origin: created},
+	Result:  op.NewPage([]Object{{ID: sample.Object, Type: "note", Origin: created, OwnerID: "alice", Version: 1, UpdatedAt: sample.Time}}, ""),
 }, func(v *op.View, in ObjectsInput) (none op.Page[Object], _ error) {
 	e, err := store.Get(v, in.ID)
 	if err != nil {
 		return none, err
 	}
 	g := (&objects.ListInput{Type: in.Type, Where: objects.Where{EnvironmentID: e.ID}}).VisibleTo(v)
-	g.After = urn.ID(in.Cursor)
 	switch in.Origin {
 	case created:
 		g.Homed = op.OnlyHomed
 	case projected:
 		g.Homed = op.OmitHomed
 	}
-	walk := v.Authorizer.Visible(v.Now, g)
-	defer walk.Close()
-	return op.EagerPageOfObjects(walk, in.Paging, func(id urn.ID) (Object, bool) {
+
+	return objects.PageOfVisible(v, v.Now, g, in.Paging, func(id urn.ID, _ op.Level) (Object, bool) {
 		h, ok := objects.Find(v, id)
 		if !ok || h.Lifecycle != objects.Active {
 			return Object{}, false
@@ -113,5 +113,5 @@ var Objects = op.NewQuery(Ops, op.Spec[ObjectsInput, op.Page[Object]]{
 			item.Origin = created
 		}
 		return item, true
-	}), nil
+	})
 })

@@ -496,6 +496,9 @@ const (
 	// BackupInspection records the inspections of the place of backups. At earlier levels, a fork appears only as the
 	// error of a backup.
 	BackupInspection Gate = 13
+	// ChosenIDs adds the field ids to the items of a batch, for which the receiving node chooses the IDs of new objects.
+	// At earlier levels, it is refused, and each new object has a higher ID than all earlier ones.
+	ChosenIDs Gate = 13
 	// ContractDefaults adds the fields defaults and label to contracts. At earlier levels, they are refused.
 	ContractDefaults Gate = 13
 	// DataRules adds the condition when and the field message to rules. At earlier levels, they are refused.

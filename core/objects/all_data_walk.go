@@ -47,7 +47,7 @@ func (q *query) listByID(b *pageBuilder) (page op.Page[Object], err error) {
 
 	skip := q.in.Offset
 	ended := false
-	walked, err := q.walkAll(q.in.start(), func(h *Header) bool {
+	walked, err := q.walkAll(q.in.start(q.v), func(h *Header) bool {
 		if skip > 0 {
 			skip--
 			return true
@@ -119,6 +119,7 @@ func (q *query) walkAll(after urn.ID, visit func(h *Header) (more bool)) (Walked
 	})
 
 	var rows, candidates int
+	pastEnd := q.in.end(q.v)
 	for id, stored := range q.candidates(s.types, after) {
 		if q.in.Offset == 0 && (rows == maxWalkedRows || candidates == maxWalkedObjects) { // a cursor has no offset
 			return end(after)
@@ -134,7 +135,7 @@ func (q *query) walkAll(after urn.ID, visit func(h *Header) (more bool)) (Walked
 			continue
 		}
 
-		if q.in.pastEnd(stored) {
+		if pastEnd(stored) {
 			break
 		}
 

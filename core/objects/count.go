@@ -140,12 +140,14 @@ func countPlain(v *op.View, in ListInput) (Counted, error) {
 // countFew counts as far as one page of a list looks, and reports whether that is all. Unlike a query, it need not visit each scope.
 func (in *ListInput) countFew(v *op.View) (n uint64, all bool) {
 	g := in.VisibleTo(v)
-	g.After = in.start()
+	g.After = in.start(v)
+	pastEnd := in.end(v)
+
 	walk := v.Authorizer.Visible(v.Now, g)
 	defer walk.Close()
 	for walk.Next() {
 		h, ok := currentHeader(v, walk, in.Include != "")
-		if ok && in.pastEnd(h) {
+		if ok && pastEnd(h) {
 			return n, true
 		}
 		if ok && in.matches(h) {

@@ -107,7 +107,13 @@ func create(tx *op.Tx, in CreateInput, n *typeLimit) (Object, error) {
 	if f != nil {
 		return Object{}, f
 	}
-	h := newHeader(tx, tx.NewID(urn.PrefixObject), in.Type, org, home)
+
+	id, err := newObjectID(tx)
+	if err != nil {
+		return Object{}, err
+	}
+
+	h := newHeader(tx, id, in.Type, org, home)
 	c := &Mutation{Effect: change.Create, Path: change.Request, After: h, Content: tx.TextOf(in.Data), reason: reasonOf(tx, in.Reason, created), Warning: warning}
 	if err := commit(tx, c); err != nil {
 		return Object{}, err

@@ -62,28 +62,36 @@ func (in *ListInput) matches(h *Header) bool {
 
 // start returns the id after which the list starts. Ids increase with the time of creation,
 // so objects outside the requested times are skipped without reading them.
-func (in *ListInput) start() urn.ID {
+func (in *ListInput) start(v *op.View) urn.ID {
 	switch {
 	case in.Cursor != "":
 		return urn.ID(in.Cursor)
 	case in.Order == "-created_at" && in.CreatedBefore != 0:
-		const ahead = 1000 // ids can be slightly ahead of the clock when many objects are created at once
-		return urn.Make(urn.PrefixObject, max(in.CreatedBefore, 0).Millis()+ahead, 0, [8]byte{})
+		return aboveCreatedBefore(in.CreatedBefore)
 	case (in.Order == "" || in.Order == "created_at") && in.CreatedAfter != 0:
-		return urn.Make(urn.PrefixObject, max(in.CreatedAfter, 0).Millis(), 0, [8]byte{})
+		return firstIDAt(millisOf(lowestFrom(v.Now, firstIDAt(max(in.CreatedAfter, 0).Millis()))))
 	}
 	return ""
 }
 
-// pastEnd reports whether no later object in the list can be within the requested times.
-func (in *ListInput) pastEnd(h *Header) bool {
-	switch in.Order {
-	case "", "created_at":
-		return in.CreatedBefore != 0 && h.CreatedAt >= in.CreatedBefore
-	case "-created_at":
-		return h.CreatedAt <= in.CreatedAfter
+// end returns a function that reports whether no object from this one on can be within the requested times.
+func (in *ListInput) end(v *op.View) func(h *Header) bool {
+	switch {
+	case (in.Order == "" || in.Order == "created_at") && in.CreatedBefore != 0:
+		above := aboveCreatedBefore(in.CreatedBefore)
+		return func(h *Header) bool { return h.CreatedAt >= in.CreatedBefore && (h.ID > above || !isLate(v.Now, h.ID)) }
+	case in.Order == "-created_at" && in.CreatedAfter != 0:
+		var lowest urn.ID // of the objects that are newer than the first one outside of the times
+		return func(h *Header) bool {
+			if h.CreatedAt <= in.CreatedAfter && lowest == "" {
+				lowest = lowestFrom(v.Now, h.ID)
+			}
+
+			return h.CreatedAt <= in.CreatedAfter && h.ID <= lowest
+		}
 	}
-	return false
+
+	return func(*Header) bool { return false }
 }
 
 // Ordered returns the query with the order that the caller requested.
@@ -111,7 +119,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Object]]{
 	if err := in.Check(v); err != nil {
 		return op.Page[Object]{}, err
 	}
-	b, err := newPageBuilder(v, &in)
+	b, err := beginPage(v, &in)
 	if err != nil {
 		return op.Page[Object]{}, err
 	}
@@ -159,13 +167,16 @@ func (in *ListInput) fill(v *op.View, b *pageBuilder) (page op.Page[Object], _ *
 // walk fills a page from the indexes, and returns the cursor of the next one.
 func (in *ListInput) walk(v *op.View, b *pageBuilder) op.Cursor {
 	g := Ordered(in.VisibleTo(v), in.Order)
-	g.After, g.Unlimited = in.start(), in.Offset > 0 // a cursor cannot continue an offset
+	g.After = in.start(v)
+	g.Unlimited = in.Offset > 0 // a cursor cannot continue an offset
+	pastEnd := in.end(v)
+
 	walk := v.Authorizer.Visible(v.Now, g)
 	defer walk.Close()
 	for skip := in.Offset; walk.Next(); {
 		h, ok := currentHeader(v, walk, in.Include != "")
 		switch {
-		case ok && in.pastEnd(h):
+		case ok && pastEnd(h):
 			return ""
 		case !ok || !in.matches(h):
 		case skip > 0:

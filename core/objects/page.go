@@ -13,6 +13,8 @@ type pageBuilder struct {
 	bytes   int
 	// last is the position after the last item.
 	last op.Cursor
+	// late is nil unless the list is in the order of creation.
+	late *lateItems
 }
 
 func newPageBuilder(v *op.View, in *ListInput) (*pageBuilder, error) {
@@ -22,7 +24,7 @@ func newPageBuilder(v *op.View, in *ListInput) (*pageBuilder, error) {
 
 // add adds an item with the position after it. It returns false if the item belongs on the next page, because its related objects do not fit.
 func (b *pageBuilder) add(item Object, after op.Cursor) bool {
-	if !b.related.add(&item, len(b.items) == 0) {
+	if b.late.fillsPage() || !b.related.add(&item, len(b.items) == 0) {
 		return false
 	}
 	b.items, b.last = append(b.items, item), after
@@ -37,6 +39,10 @@ func (b *pageBuilder) isFull() bool {
 
 // page records the reads and returns the page. next is empty at the end of the list.
 func (b *pageBuilder) page(next op.Cursor) (page op.Page[Object], err error) {
+	if next, err = b.late.cursor(b, next); err != nil {
+		return page, err
+	}
+
 	RecordReads(b.related.v, b.items, func(o *Object) (urn.ID, string) { return o.ID, o.Type })
 	page = op.NewPage(b.items, next)
 	page.Included, err = b.related.finish(b.items)

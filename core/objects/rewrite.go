@@ -94,7 +94,8 @@ func contentRows(v state.View, s Sealing) iter.Seq[contentRow] {
 	return func(yield func(contentRow) bool) {
 		if bytes.Compare(s.After, tombstones.Key()) < 0 {
 			for x := range versions.Scan(v, state.Range{Prefix: versions.Key(), After: s.After}) {
-				if x.Number == 1 && x.CreatedAt > s.Since { // this and all later objects were sealed from the start
+				// This and all later objects were sealed from the start: a node chooses IDs for sealed content only after that.
+				if x.Number == 1 && x.CreatedAt > s.Since {
 					break
 				}
 				if !yield(contentRow{key: versions.Key(x.ObjectID, x.Number), object: x.ObjectID, version: x}) {
@@ -103,6 +104,7 @@ func contentRows(v state.View, s Sealing) iter.Seq[contentRow] {
 			}
 			s.After = nil
 		}
+
 		if bytes.Compare(s.After, contentKeys.Key()) < 0 {
 			for t := range tombstones.Scan(v, state.Range{Prefix: tombstones.Key(), After: s.After}) {
 				if !yield(contentRow{key: tombstones.Key(t.ObjectID, t.ID), object: t.ObjectID, tombstone: t}) {

@@ -7,8 +7,8 @@ import (
 	"github.com/weir-store/weir/core/op"
 )
 
-const unresolved = `{"$result": ...} inside the content was stored as it is, because a batch replaces it only in fields such as id and scope_id; ` +
-	"create the other object in an earlier call, and send its ID"
+const unresolved = `{"$result": ...} inside the content was stored as it is, because a batch replaces it only in ` +
+	`fields such as id and scope_id; name its place in the field ids of the operation, as in {"/data/parent": 0}`
 
 // WarnUnresolved returns the output of an operation in a batch, with a warning for each object whose content in the input has a
 // $result. The node that replies calls it, since apply cannot read sealed content.

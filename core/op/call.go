@@ -185,6 +185,8 @@ type Tx struct {
 	OmitsContent bool
 	// Promoted are the objects that the running operation takes out of their environment together, so that they can refer to each other.
 	Promoted []urn.ID
+	// ChosenID is the ID that the receiving node has chosen for the object of the running operation; mostly empty.
+	ChosenID urn.ID
 	// Views are Call.Views from feature.ViewTags.
 	Views []TagView
 	// ifMatch is the version in the caller's If-Match header; 0 if absent.
@@ -472,6 +474,9 @@ const Batch = "batch"
 type Item struct {
 	Op    string `json:"op"`
 	Input JSON   `json:"input,omitempty"`
+	// IDs names the places in the content of Input that get the IDs of new objects. A key is a JSON Pointer, such as
+	// /data/invoice_id, and its value is the index of an earlier object.create in the batch.
+	IDs map[string]int `json:"ids,omitempty"`
 	// Parsed is the parsed Input, if the sender has parsed it already. Only the HTTP server sets it.
 	Parsed canon.Value `json:"-"`
 }

@@ -3,6 +3,7 @@ package state
 import (
 	"crypto/sha256"
 	"encoding/binary"
+	"slices"
 
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage"
@@ -25,6 +26,8 @@ type Tx struct {
 	undo  []undoEntry
 	ids   uint64
 	draws uint64
+	// reserved are the IDs of ReserveID.
+	reserved []urn.ID
 	// historic is the number of changes that require an audit entry.
 	historic int
 	// updates are the writes to watched tables since the last call of TakeUpdates.
@@ -118,12 +121,30 @@ func (tx *Tx) NewID(prefix string) urn.ID {
 	return urn.Make(prefix, h.IDMillis, h.Ordinal, [8]byte(sum[:8]))
 }
 
+// MaxIDLead is the number of milliseconds by which ReserveID moves the IDs ahead of the time.
+const MaxIDLead = 200
+
+// ReserveID makes CreatedID report an ID that a node has chosen. NewID then returns higher ones, unless the ID is too far
+// ahead.
+func (tx *Tx) ReserveID(id urn.ID) {
+	tx.reserved = append(tx.reserved, id)
+
+	h := &tx.head
+	order := MomentOf(0, id).Order
+	if order > h.lastID() && order>>16 <= max(h.Time.Millis()+MaxIDLead, h.IDMillis+1) {
+		h.IDMillis = order >> 16
+		h.Ordinal = uint16(order & 0xFFF)
+	}
+}
+
 // CreatedID reports whether the id was created by this command, so that no rows can exist under it
 // yet.
 func (tx *Tx) CreatedID(id urn.ID) bool {
 	b, ok := id.Bytes()
 	at := binary.BigEndian.Uint64(b[:8])
-	return ok && at > tx.batch.head.lastID() && at <= tx.head.lastID()
+	issued := ok && at > tx.batch.head.lastID() && at <= tx.head.lastID()
+
+	return issued || slices.Contains(tx.reserved, id)
 }
 
 // Random returns 32 bytes derived from the entry's entropy. They are equal on all replicas and

@@ -20,7 +20,7 @@ func (c *Command) size() int {
 		n += len(c.Idempotency.Sealed)
 	}
 	for i := range c.Items {
-		n += 32 + len(c.Items[i].Op) + len(c.Items[i].Input)
+		n += 32 + len(c.Items[i].Op) + len(c.Items[i].Input) + len(c.Items[i].ChosenID)
 	}
 	for i := range c.Basis {
 		n += 48 + len(c.Basis[i].Value)
@@ -143,6 +143,9 @@ func (c *Command) appendItems(w *state.MemberWriter) {
 		item.Text(1, c.Items[i].Op)
 		item.Uint(2, c.Items[i].Schema)
 		item.Bytes(3, c.Items[i].Input)
+		if id := c.Items[i].ChosenID; id != "" {
+			item.Text(4, string(id))
+		}
 		w.Encoded = item.Encoded
 	}
 }
@@ -300,6 +303,8 @@ func (i *Item) read(r *state.MemberReader) {
 			i.Schema = r.Uint()
 		case 3:
 			i.Input = r.Bytes()
+		case 4:
+			i.ChosenID = urn.ID(r.Text())
 		default:
 			r.Fail()
 		}

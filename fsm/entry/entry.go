@@ -4,6 +4,7 @@ package entry
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -82,12 +83,19 @@ func (c *Command) Operation() string {
 	return c.Items[0].Op
 }
 
+// HasChosenIDs reports whether the receiving node has chosen the ID of a new object.
+func (c *Command) HasChosenIDs() bool {
+	return slices.ContainsFunc(c.Items, func(item Item) bool { return item.ChosenID != "" })
+}
+
 // Item is one operation with its prepared input.
 type Item struct {
 	Op     string `cbor:"1,keyasint"`
 	Schema uint64 `cbor:"2,keyasint"`
 	// Input is canonical JSON.
 	Input []byte `cbor:"3,keyasint"`
+	// ChosenID is the ID for the object that the item creates. It needs feature.ChosenIDs.
+	ChosenID urn.ID `cbor:"4,keyasint,omitempty"`
 }
 
 // Idempotency identifies a command that must be applied only once.

@@ -72,10 +72,10 @@ func (w *write) run(ctx context.Context) (*op.Reply, error) {
 			w.propose,     // have the log apply the command
 			w.buildReply,  // turn the outcome into what the caller sees
 		)
-		if !op.IsOutdatedBasis(err) && !keys.IsOutdated(err) {
+		if !op.IsOutdatedBasis(err) && !needsValidation(err) {
 			break
 		}
-		err = w.prepareRetry(ctx, err) // catch up with the log; validate again after an outdated key
+		err = w.prepareRetry(ctx, err) // catch up with the log; validate again after an outdated key or ID
 	}
 
 	if w.unknown != nil && isRetryable(err) { // the later error would claim that nothing has happened
@@ -149,7 +149,7 @@ func (w *write) enterWindow(ctx context.Context) (err error) {
 }
 
 func (w *write) validate(ctx context.Context) error {
-	c, err := w.gateway.validator.command(ctx, w.call, w.caller)
+	c, err := w.gateway.validator.command(ctx, w.call, w.caller, w.retries > 0)
 	if err != nil {
 		return err
 	}
@@ -222,25 +222,32 @@ func (w *write) buildReply(ctx context.Context) (err error) {
 // same basis is proposed.
 const maxAttempts = 8
 
-// prepareRetry readies a command whose basis or key was outdated for its next attempt. After the last attempt it returns the rejection.
+// needsValidation reports whether a command was rejected for a value that the stage validate has put into it.
+func needsValidation(err error) bool { return keys.IsOutdated(err) || op.IsOutdatedID(err) }
+
+// prepareRetry readies an outdated command for its next attempt. After the last attempt it returns the rejection.
 func (w *write) prepareRetry(ctx context.Context, rejection error) error {
-	log, outdatedKey := w.gateway.config.Log, keys.IsOutdated(rejection)
-	if !outdatedKey && w.forwards {
+	log := w.gateway.config.Log
+	validates := needsValidation(rejection)
+	if !validates && w.forwards {
 		return rejection // the leader has made all attempts
 	}
-	if !outdatedKey && w.basisChanged {
+	if !validates && w.basisChanged {
 		w.retries = 0 // another command has made progress, so only the deadline ends the attempts
 	}
+
 	setRepeatable(w.call, w.unknown == nil && w.call.Body == nil && !w.rehearsals.ranHooks) // nothing was applied
 	w.retries++
 	w.reply = nil
 	if w.retries == maxAttempts {
 		return rejection
 	}
-	if outdatedKey {
+
+	if validates {
 		w.rehearsals.outdated, w.rehearsals.basis = false, nil
 		return runStages(ctx, log.Confirm, w.validate)
 	}
+
 	w.rehearsals.outdated, w.rehearsals.needed = true, true
 	revision := w.command.rejectedAt
 	if revision == 0 {

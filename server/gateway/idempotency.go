@@ -8,6 +8,7 @@ import (
 	"encoding/binary"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -112,6 +113,9 @@ func (v *validator) inputDigest(c *command, call *op.Call, org urn.ID) (digest [
 		at := len(message) + 8
 		message = c.inputs[i].Append(binary.BigEndian.AppendUint64(message, 0))
 		binary.BigEndian.PutUint64(message[at-8:], uint64(len(message)-at))
+		if c.entry.Batch {
+			message = appendIDs(message, call.Items[i].IDs)
+		}
 	}
 
 	message = binary.BigEndian.AppendUint64(message, call.Precondition())
@@ -153,6 +157,15 @@ func deriveKey(secret, label string) [32]byte {
 // encodings.
 func appendPart(b []byte, text string) []byte {
 	return append(binary.BigEndian.AppendUint64(b, uint64(len(text))), text...)
+}
+
+// appendIDs appends op.Item.IDs. A pointer begins with a slash, so it cannot be taken for the name of an operation.
+func appendIDs(b []byte, ids map[string]int) []byte {
+	for _, pointer := range slices.Sorted(maps.Keys(ids)) {
+		b = binary.AppendVarint(appendPart(b, pointer), int64(ids[pointer]))
+	}
+
+	return b
 }
 
 // resultName returns the name under which the state machine stores the result. It covers the path, so a reader of the log who

@@ -20,7 +20,7 @@ func (g *Gateway) runLongPoll(ctx context.Context, call *op.Call, caller op.Call
 		return nil, err
 	}
 	return g.LongPolls.Run(ctx, call, tenant, first, func() (stream.Command, error) {
-		c, err := g.validator.command(ctx, call, caller)
+		c, err := g.validator.command(ctx, call, caller, false)
 		if err != nil {
 			return stream.Command{}, err
 		}

@@ -93,7 +93,7 @@ func (b *replyBuilder) results(ctx context.Context, call *op.Call, c *command, o
 			return nil, err
 		}
 		if c.entry.Batch {
-			if results[i], err = objects.WarnUnresolved(c.ops[i], c.inputs[i], results[i]); err != nil {
+			if results[i], err = objects.WarnUnresolved(c.ops[i], c.logged[i], results[i]); err != nil {
 				return nil, err
 			}
 		}

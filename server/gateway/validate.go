@@ -55,10 +55,12 @@ type validator struct {
 	available   *availability
 	environment *environment
 	leaks       *leakScanner
+	serials     serials
 }
 
-// command validates the operations of a call and returns them as one command.
-func (v *validator) command(ctx context.Context, call *op.Call, caller op.Caller) (*command, error) {
+// command validates the operations of a call and returns them as one command. retries reports that the log has
+// rejected an earlier one.
+func (v *validator) command(ctx context.Context, call *op.Call, caller op.Caller, retries bool) (*command, error) {
 	if call.Trace.OrgID != "" {
 		if err := v.available.checkLevel(ctx, "the header Weir-Org of a command", feature.OrgObjects.Level()); err != nil {
 			return nil, err
@@ -89,6 +91,10 @@ func (v *validator) command(ctx context.Context, call *op.Call, caller op.Caller
 	search := v.leaks.begin(ctx, call, &caller, v.repeats)
 	c.unscanned = search.unscanned
 	size, sealing := 0, v.environment.sealing.Load()
+	if err := v.chooseIDs(ctx, call, c, retries); err != nil { // after the flag: plain objects must have lower IDs
+		return nil, err
+	}
+
 	turn, err := v.available.states.turnFor(ctx, call, &caller)
 	if err != nil {
 		return nil, err
@@ -125,7 +131,10 @@ func (v *validator) command(ctx context.Context, call *op.Call, caller op.Caller
 
 		input := logged.Append(make([]byte, 0, logged.MinSize()+spareBytes))
 		size += len(input)
-		c.entry.Items[i] = entry.Item{Op: o.Name, Schema: op.SchemaOf(o, c.logged[i]), Input: input}
+		item := &c.entry.Items[i]
+		item.Op = o.Name
+		item.Schema = op.SchemaOf(o, c.logged[i])
+		item.Input = input
 	}
 
 	if size > maxCommand {
@@ -164,25 +173,26 @@ func (v *validator) operation(ctx context.Context, call *op.Call, caller *op.Cal
 	if err := v.available.checkLevel(ctx, o.Name, o.Since); err != nil {
 		return err
 	}
-	parse := call.ParseInput
-	if c.entry.Batch {
-		parse = call.Items[i].ParseInput
-	}
-	sent, f := parse()
+
+	sent, input, f := c.parseInput(call, o, i)
 	if f != nil {
 		return f
 	}
-	var input canon.Value
+
 	var refused []op.RefusedItem
 	var err error
 	if o.SeparateItems {
-		input, refused, err = v.separate(ctx, search, o, sent, i == 0)
+		input, refused, err = v.separate(ctx, search, o, input, i == 0)
 	} else {
-		input, err = search.checkInput(o, sent, i == 0)
-		sent = input
+		input, err = search.checkInput(o, input, i == 0)
 	}
 	if err != nil {
 		return err
+	}
+
+	hasIDs := c.entry.Batch && len(call.Items[i].IDs) > 0
+	if !o.SeparateItems && !hasIDs { // the digest of a repeat must not depend on its chosen IDs
+		sent = input
 	}
 
 	checked := input
@@ -227,6 +237,24 @@ func (v *validator) operation(ctx context.Context, call *op.Call, caller *op.Cal
 		return v.available.checkLevel(ctx, newest.Name+" of "+o.Name, newest.Since)
 	}
 	return nil
+}
+
+// parseInput returns the input of the operation at an index as the caller has sent it, and with the IDs that it names.
+func (c *command) parseInput(call *op.Call, o *op.Operation, i int) (sent, filled canon.Value, f *fault.Fault) {
+	if !c.entry.Batch {
+		sent, f = call.ParseInput()
+		return sent, sent, f
+	}
+
+	item := &call.Items[i]
+	sent, f = item.ParseInput()
+	if f != nil || len(item.IDs) == 0 {
+		return sent, sent, f
+	}
+
+	filled, f = withIDs(o, sent, item.IDs, c.entry.Items[:i])
+
+	return sent, filled, f
 }
 
 // checkPermissions keeps the name of a permission out of the log while a node may lack it. That node would refuse

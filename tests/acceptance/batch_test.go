@@ -50,6 +50,28 @@ func TestBatches(t *testing.T) {
 	}
 }
 
+func TestBatchPutsNewIDsIntoData(t *testing.T) {
+	shareCluster(t)
+	alice := newcomer(t, "alice")
+
+	line := create(2)
+	line["ids"] = object{"/data/invoice": 0}
+	for node := range 3 {
+		a := alice.at(t, node, "POST", "/v1/batch", object{"operations": []object{create(1), line}})
+		results, _ := a.good(t)["results"].([]any)
+		if len(results) != 2 || results[1].(object)["data"].(object)["invoice"] != results[0].(object)["id"] {
+			t.Errorf("the batch at node %d gives %v, want a line with the ID of the first object", node, a)
+		}
+	}
+
+	for _, ids := range []any{[]string{"/data/invoice"}, object{"/data/invoice": "0"}, object{"/data/invoice": 0.5}} {
+		line["ids"] = ids
+		if a := alice.ask(t, "POST", "/v1/batch", object{"operations": []object{create(1), line}}); a.status != 422 {
+			t.Errorf("the batch with the ids %v gives %v, want 422", ids, a)
+		}
+	}
+}
+
 func TestBatchesFailAsOne(t *testing.T) {
 	shareCluster(t)
 	alice, bob := newcomer(t, "alice"), newcomer(t, "bob")

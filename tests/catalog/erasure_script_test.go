@@ -14,6 +14,7 @@ import (
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/transport/wire"
 )
 
 // companySeed replaces the steps of the seed before Una. Only users with such IDs can be members of an organization.
@@ -74,6 +75,17 @@ func (s *erasureStore) playStep(p *scenarioStore, x step) error {
 		p.retain()
 		p.cascade()
 		return nil
+	}
+
+	if x.op == op.Batch {
+		items, f := wire.DecodeBatch([]byte(x.input))
+		if f != nil {
+			return f
+		}
+
+		_, err := p.runner(x.as).Run(s.t.Context(), &op.Call{Items: items})
+
+		return err
 	}
 
 	x.input = longTexts.Replace(x.input)

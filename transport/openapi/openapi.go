@@ -356,6 +356,11 @@ func (b *builder) batch() {
 		"properties": object{
 			"op":    object{"type": "string", "description": "the name of a command, such as object.create"},
 			"input": object{"type": "object", "description": `the command's input; {"$result": [k, "id"]} refers to the id in the result of operation k`},
+			"ids": object{
+				"type": "object", "additionalProperties": object{"type": "integer", "minimum": 0},
+				"description": "places in the content that get the IDs of new objects: for each JSON Pointer into input, " +
+					"such as /data/invoice_id, the index of an earlier object.create",
+			},
 		},
 	}
 	list := func(of object) object {

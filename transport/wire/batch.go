@@ -36,10 +36,11 @@ func DecodeBatch(body []byte) ([]op.Item, *fault.Fault) {
 		return nil, fault.New(fault.LimitExceeded, "a batch can have at most %d operations; split it", MaxBatch).
 			At(fault.Item{Pointer: "/operations", Code: string(fault.LimitExceeded), Detail: "too many operations"})
 	}
+
 	items := make([]op.Item, len(list.Elems))
 	for i, e := range list.Elems {
 		at := "/operations/" + strconv.Itoa(i)
-		if f = checkMembers(e, at, "op", "input"); f != nil {
+		if f = checkMembers(e, at, "op", "input", "ids"); f != nil {
 			return nil, f.With("index", int64(i))
 		}
 		name, _ := e.Get("op")
@@ -50,8 +51,37 @@ func DecodeBatch(body []byte) ([]op.Item, *fault.Fault) {
 		if input, ok := e.Get("input"); ok {
 			items[i].Input, items[i].Parsed = input.Append(make([]byte, 0, input.MinSize())), input
 		}
+
+		ids, _ := e.Get("ids")
+		if items[i].IDs, f = decodeIDs(ids, at+"/ids"); f != nil {
+			return nil, f.With("index", int64(i))
+		}
 	}
+
 	return items, nil
+}
+
+// decodeIDs parses the member ids of an item, which may be null.
+func decodeIDs(v canon.Value, at string) (map[string]int, *fault.Fault) {
+	if v.Kind == canon.Null {
+		return nil, nil
+	}
+
+	if v.Kind != canon.Object {
+		return nil, invalid(at, `must be an object such as {"/data/invoice_id": 0}`)
+	}
+
+	ids := make(map[string]int, len(v.Members))
+	for _, m := range v.Members {
+		index, err := strconv.Atoi(m.Value.Text)
+		if m.Value.Kind != canon.Number || err != nil {
+			return nil, invalid(at+"/"+canon.Pointer(m.Name), "must be the index of an earlier operation, counted from 0")
+		}
+
+		ids[m.Name] = index
+	}
+
+	return ids, nil
 }
 
 // UnknownInBatch returns the fault for an item that does not name a command.

@@ -41,7 +41,7 @@ func (s setting) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
 	set := *call
 	set.Input, set.Items = s.add(call.Input), nil
 	for _, item := range call.Items {
-		set.Items = append(set.Items, op.Item{Op: item.Op, Input: s.add(item.Input)})
+		set.Items = append(set.Items, op.Item{Op: item.Op, Input: s.add(item.Input), IDs: item.IDs})
 	}
 	reply, err := s.Runner.Run(ctx, &set)
 	if s.unsupported(err) {

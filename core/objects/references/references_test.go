@@ -28,3 +28,8 @@ func TestTargetsAndDeletions(t *testing.T) {
 	t.Parallel()
 	story.Run(t, "testdata/references.txt", newStory)
 }
+
+func TestIDsInBatches(t *testing.T) {
+	t.Parallel()
+	story.Run(t, "testdata/batches.txt", newStory)
+}
