@@ -95,7 +95,9 @@ func (m typedMethod) Arguments() (all []string) {
 		all = append(all, declared)
 	}
 
-	if m.Keyed() && !m.inBatch {
+	if m.inBatch {
+		all = append(all, "ids: Mapping[str, int] = OMIT")
+	} else if m.Keyed() {
 		all = append(all, "idempotency_key: Union[str, uuid.UUID] = OMIT")
 	}
 

@@ -55,7 +55,9 @@ const { results } = await client.batch([
     db.company.batch.patch(first, { patch: { employees: 2 }, version: 2 }),
     db.company.batch.modify(first, { if: filter`data.employees = ${2}`, add: { "data.employees": 3 } }),
     db.company.batch.upsert({ key: "name", data: { name: "Batch 2" } }),
+    db.contact.batch.patch(ann.id, { patch: {}, ids: { "/patch/company": 0 } }),
 ]);
+expect(results[5].data.company, results[0].id);
 expect([results[3].data.employees, results[4].type], [5, "company"]);
 
 const tree = await db.tree.create({ data: { value: 1, children: [{ value: 2, next: null, flag: true }] } });

@@ -71,8 +71,10 @@ results = client.batch(
         db.company.batch.patch(first, patch={"employees": 2}, version=2),
         db.company.batch.modify(first, if_="data.employees = 2", add={"data.employees": 3}),
         db.company.batch.upsert(key="name", data={"name": "Batch 2"}),
+        db.contact.batch.patch(ann["id"], patch={}, ids={"/patch/company": 0}),
     ]
 )["results"]
+assert results[5]["data"]["company"] == results[0]["id"]
 assert (results[3]["data"]["employees"], results[4]["type"]) == (5, "company")
 
 tree = db.tree.create(data={"value": 1, "flag": True, "children": [{"value": 2, "next": None}]})
