@@ -25,7 +25,7 @@ const (
 type comparison struct {
 	started time.Time
 	cursor  op.Cursor
-	// after is the last ID of the previous pages.
+	// after is the highest ID of the previous pages.
 	after string
 	// superseded is set if the table was invalidated after the start.
 	superseded bool
@@ -98,12 +98,13 @@ func (m *mirror) applyPage(ctx context.Context, tx pgx.Tx, t *table, page op.Pag
 	last := c.after
 	ids := []string{}
 	for _, o := range page.Items {
-		if string(o.ID) <= last {
+		// A later page can begin with objects that a batch has created behind the cursor.
+		if string(o.ID) <= last && c.cursor == "" {
 			return &failure.ExitError{Status: fault.ExitFailure, Err: errUnordered}
 		}
 
-		last = string(o.ID)
-		ids = append(ids, last)
+		last = max(last, string(o.ID))
+		ids = append(ids, string(o.ID))
 	}
 
 	if err := m.db.hold(ctx, tx, t); err != nil {
