@@ -70,7 +70,10 @@ func TestCellsOfADeclaredKind(t *testing.T) {
 			kind: datafile.Text, format: "date", cells: "2027-01-31 00:00:00|01.02.2027|2027-01-31 10:00:00",
 			want: "2027-01-31|2027-02-01|2027-01-31 10:00:00",
 		},
-		{kind: datafile.Text, format: "date", cells: "1/2/2027|1 Feb 2027", want: "1/2/2027|2027-02-01", note: "date-dmy' or"},
+		{
+			kind: datafile.Text, format: "date", note: "date-dmy' or",
+			cells: "1/2/2027|1 Feb 2027", want: "1/2/2027|2027-02-01",
+		},
 		{kind: datafile.Text, format: "time", cells: "14:30:00+01|9:05", want: "14:30:00+01:00|09:05:00Z"},
 	} {
 		got, notes := readDeclared(t, row.cells, row.kind, row.format, row.zone)
