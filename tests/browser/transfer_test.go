@@ -122,7 +122,7 @@ func TestImportWithChoicesAndExport(t *testing.T) {
 	p.chooseFile("parts.csv", ";sku;Name;price;serial\n0;100;Bolt;1,10;1\n1;200;=Nut();2,5;9007199254740993\n2;300;Gear;-1;3\n3;400;Pin;free;4\n")
 	p.waitText("dialog [role=alert]", "column 1 has values but no name; give it a path or skip it")
 	p.selectIn(`[aria-label="Kind of Column 1"]`, "skip")
-	p.waitText("dialog .of-errors", "set the decimal mark")
+	p.waitText("dialog [aria-label=Notes]", "is read with a decimal comma")
 	p.selectIn(`select:has([value="."])`, ",")
 	p.selectIn(`[aria-label="Kind of serial"]`, "number")
 	p.selectIn(`select:has([value="sku"])`, "sku")
