@@ -14,6 +14,7 @@ declare global {
   type Row = Record<string, any>;
   type Page<T> = {
     items: T[]; has_more: boolean; next_cursor: string | null; warning?: string; total?: number | null; offers_omitted?: boolean; denied?: number;
+    findings?: import("./files/ui/findings.js").Finding[] | null;
   };
   type Child = Node | string | number | false | null | undefined | Child[];
 

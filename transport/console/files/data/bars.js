@@ -1,5 +1,6 @@
 // A bar chart of the objects of a view, grouped by a field. A click on a bar filters by its group.
 import { button, h, note } from "../ui/dom.js";
+import { warningsOf } from "../ui/findings.js";
 import { field, select } from "../ui/form.js";
 import { empty, region } from "../ui/states.js";
 import { count, number, sentence } from "../ui/text.js";
@@ -8,7 +9,7 @@ import { param, update } from "../url.js";
 import { isHidden, textOf } from "./cells.js";
 import { gapsOf } from "./counts.js";
 import { literalOf } from "./fields.js";
-import { having, oneOf, pathsIn, within } from "./filter.js";
+import { callsTime, having, oneOf, pathsIn, within } from "./filter.js";
 import { labelsOf } from "./groups.js";
 import { hasSum } from "./sums.js";
 
@@ -23,7 +24,7 @@ const [firstBars, maxBars, maxPeriods] = [12, 100, 10_000];
  * @param {DataColumn[]} columns
  */
 function groupings(columns) {
-  return Object.fromEntries(columns.flatMap(({ path, label, field: { kind } }) => {
+  return Object.fromEntries(columns.flatMap(({ key: path, label, field: { kind } }) => {
     if (kind === "date" || kind === "time") return ["day", "month", "year"].map((unit) => [`${unit}(${path})`, `${label}, by ${unit}`]);
     return kind === "object" || kind === "long" || path === "id" ? [] : [[path, label]];
   }));
@@ -47,7 +48,8 @@ export function firstGrouping({ columns, view }) {
  * @param {AbortSignal} signal
  */
 export function barChart(rows, counter, narrow, signal) {
-  const columns = rows.shape.keys().map((key) => rows.shape.column(key));
+  const withSteps = rows.columns.filter((column) => column.target);
+  const columns = [...rows.shape.keys().map((key) => rows.shape.column(key)), ...withSteps];
   const measures = Object.fromEntries(columns.filter(hasSum).map((column) => [column.path, `Sum of ${column.label}`]));
   let limit = firstBars;
   const showMore = () => {
@@ -63,7 +65,8 @@ export function barChart(rows, counter, narrow, signal) {
   const content = region(signal, async (loading) => {
     const [grouping, sum] = [param("group"), param("sum")];
     const isPeriod = /^(day|month|year)\(/.test(grouping);
-    const input = { group_by: grouping, sum, groups: isPeriod || sum ? maxPeriods : maxBars, time_zone: isPeriod ? zoneName() : "" };
+    const zone = (isPeriod || callsTime(grouping)) && { time_zone: zoneName() };
+    const input = { group_by: grouping, sum, groups: isPeriod || sum ? maxPeriods : maxBars, ...zone };
     const counted = await counter(input, loading);
     const column = rows.shape.column(pathsIn(grouping)[0] ?? "type");
     const sizeOf = (/** @type {Group} */ group) => (sum ? Number(textOf(Object.values(group.sum ?? {})[0])) : group.count);
@@ -85,7 +88,7 @@ export function barChart(rows, counter, narrow, signal) {
         && note(`${rest} not shown. `, limit < maxBars && button("Show more", showMore, { class: "link" })),
       column.field.kind === "list" && note("An object counts for each item of its list."),
       hasHidden && note("A value that is hidden from you counts as no value."),
-      [...gapsOf(counted), counted.warning].map((text) => text && note(sentence(text))),
+      [...gapsOf(counted), ...warningsOf(counted)].map((text) => note(sentence(text))),
     ];
   });
   const controls = h("div", { class: "controls" },
@@ -100,7 +103,7 @@ export function barChart(rows, counter, narrow, signal) {
  * @param {unknown} value
  * @param {boolean} isPeriod
  */
-function conditionOf({ path, field: { kind } }, value, isPeriod) {
+function conditionOf({ key: path, field: { kind } }, value, isPeriod) {
   if (value === null) return having(path, null);
   return isPeriod ? within(path, String(value), kind !== "date") : oneOf(path, [literalOf(value)]);
 }

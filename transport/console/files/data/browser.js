@@ -18,6 +18,7 @@ import { Rows } from "./rows.js";
 import { Selection } from "./selection.js";
 import { Types } from "./types.js";
 import { viewOfURL } from "./view.js";
+import { Warnings } from "./warnings.js";
 
 /**
  * @typedef {object} Position
@@ -32,7 +33,7 @@ export class Browser {
   #filters = new Filters(() => this.#apply());
   #filterField = this.#filters.text("Filter", "filter", "data.status = 'open'");
   #filterInput = /** @type {HTMLInputElement} */ (this.#filterField.querySelector("input"));
-  #mistake = h("p", { class: "message mistake", role: "alert" });
+  #warnings = new Warnings();
   #chips = h("span", { class: "chips" });
   #notice = h("div", { class: "region" });
   #chartSlot = h("div", { hidden: !param("group") });
@@ -50,7 +51,7 @@ export class Browser {
     this.screen = screen;
     /** @type {import("./view.js").DataView} */
     this.view = viewOfURL(() => this.rows.paths, () => this.refresh());
-    this.counter = counterOf(screen, this.view);
+    this.counter = counterOf(screen, this.view, this.#warnings);
     this.rows = new Rows(screen, this.view, !!position);
     this.types = new Types(this.view, this.counter, screen.signal);
     this.totalLoader = new Loader(this.total, screen.signal);
@@ -74,7 +75,7 @@ export class Browser {
   /** Returns the elements below the heading. */
   elements() {
     const above = h("div", { class: "screen above" },
-      this.types.element, this.#filterBar(), this.#mistake, this.#toolbar(), this.#chartSlot, this.#notice);
+      this.types.element, this.#filterBar(), this.#warnings.element, this.#toolbar(), this.#chartSlot, this.#notice);
     return [holdStillBelow(above), this.list, this.selection?.bar];
   }
 
@@ -241,7 +242,7 @@ export class Browser {
   async #load(cursor, signal) {
     if (this.#lacksType) {
       this.#filterInput.setAttribute("aria-invalid", "false");
-      fill(this.#mistake);
+      this.#warnings.clear();
       fill(this.#notice);
       return { items: [], has_more: false, next_cursor: null };
     }
@@ -250,14 +251,16 @@ export class Browser {
       const page = await this.rows.load(cursor, signal);
       const hidden = [...new Set(page.items.flatMap((o) => o.redacted ?? []))];
       this.#filterInput.setAttribute("aria-invalid", "false");
-      fill(this.#mistake, page.warning && h("span", {}, sentence(page.warning)));
+      if (!cursor) this.#warnings.clear();
+      this.#warnings.addPage(page);
       if (!cursor) fill(this.#notice, hidden.length > 0 && hiddenPaths(hidden));
       return page;
     } catch (error) {
       const { position, errors } = error instanceof Problem ? error.document : { position: 0, errors: [] };
       if (!position || errors?.[0].parameter !== "filter") throw error;
       this.#filterInput.setAttribute("aria-invalid", "true");
-      fill(this.#mistake, h("code", {}, marked(param("filter"), [[position - 1, position]])), h("span", {}, sentence(errors[0].detail)));
+      const place = h("code", {}, marked(param("filter"), [[position - 1, position]]));
+      this.#warnings.clear([place, h("span", {}, sentence(errors[0].detail))]);
       return { items: [], has_more: false, next_cursor: null };
     }
   }

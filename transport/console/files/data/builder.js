@@ -8,7 +8,7 @@ import { pillClass } from "./cells.js";
 import { gapsOf, unfiltered } from "./counts.js";
 import { fieldInput } from "./editor.js";
 import { fieldOfValue, literalOf } from "./fields.js";
-import { conditionsOf, filterOf, having, literalsIn, oneOf, withCondition } from "./filter.js";
+import { comparison, conditionsOf, filterOf, having, literalsIn, oneOf, withCondition } from "./filter.js";
 import { labelsOf } from "./groups.js";
 
 /** @typedef {import("./columns.js").DataColumn} DataColumn */
@@ -42,19 +42,22 @@ function pattern(value) {
 
 const [ordered, texts] = [/^(number|json)$/, /^(text|long|json)$/];
 
+/** @type {(symbol: string) => Operator["write"]} */
+const comparing = (symbol) => (path, value) => comparison(path, symbol, value);
+
 /** @type {Operator[]} */
 const operators = [
-  { label: "is", kinds: /^(?!object|time)/, write: (path, value) => `${path} = ${literalOf(value)}` },
-  { label: "is not", kinds: /^(?!object|time)/, write: (path, value) => `${path} != ${literalOf(value)}` },
+  { label: "is", kinds: /^(?!object|time)/, write: comparing("=") },
+  { label: "is not", kinds: /^(?!object|time)/, write: comparing("!=") },
   { label: "contains", kinds: texts, write: (path, value) => `${path} LIKE ${literalOf(`%${pattern(value)}%`)}` },
   { label: "does not contain", kinds: texts, write: (path, value) => `${path} NOT LIKE ${literalOf(`%${pattern(value)}%`)}` },
   { label: "starts with", kinds: texts, write: (path, value) => `${path} LIKE ${literalOf(`${pattern(value)}%`)}` },
-  { label: "is more than", kinds: ordered, write: (path, value) => `${path} > ${literalOf(value)}` },
-  { label: "is at least", kinds: ordered, write: (path, value) => `${path} >= ${literalOf(value)}` },
-  { label: "is less than", kinds: ordered, write: (path, value) => `${path} < ${literalOf(value)}` },
-  { label: "is at most", kinds: ordered, write: (path, value) => `${path} <= ${literalOf(value)}` },
-  { label: "is before", kinds: /^(date|time)$/, write: (path, value) => `${path} < ${literalOf(value)}` },
-  { label: "is after", kinds: /^(date|time)$/, write: (path, value) => `${path} > ${literalOf(value)}` },
+  { label: "is more than", kinds: ordered, write: comparing(">") },
+  { label: "is at least", kinds: ordered, write: comparing(">=") },
+  { label: "is less than", kinds: ordered, write: comparing("<") },
+  { label: "is at most", kinds: ordered, write: comparing("<=") },
+  { label: "is before", kinds: /^(date|time)$/, write: comparing("<") },
+  { label: "is after", kinds: /^(date|time)$/, write: comparing(">") },
   { label: "is on the day of", kinds: /^time$/, write: having },
   { label: "is empty", kinds: /^(text|long)$/, alone: true, write: (path) => `(${path} IS NULL OR ${path} = '')` },
   { label: "is not empty", kinds: /^(text|long)$/, alone: true, write: (path) => `(${path} IS NOT NULL AND ${path} != '')` },
@@ -70,7 +73,8 @@ const operators = [
  */
 export function builder(context, signal, close) {
   const { shape, columns: shown } = context.rows;
-  const keys = new Set([...shown.map((column) => column.path).filter(Boolean), ...shape.keys()]);
+  const paths = shown.flatMap((column) => [column.path, column.target && column.key]);
+  const keys = new Set([...paths.filter(Boolean), ...shape.keys()]);
   const columns = [...keys].map((key) => shape.column(key));
   const frequent = columns.filter((column) => column.categories || column.field.kind === "boolean").slice(0, maxFacets);
   const facets = frequent.map((column) => facet(column, context, signal));
@@ -107,7 +111,7 @@ function conditionForm(columns, chosen, add, inputFor) {
       write = () => {
         const value = operator.alone ? null : input.read();
         if (value === undefined) throw new Error("enter a value, or choose the operator “is empty”");
-        return operator.write(column.path, value);
+        return operator.write(column.key, value);
       };
     };
     const labels = Object.fromEntries(offered.map((operator, i) => [i, operator.label]));
@@ -145,9 +149,13 @@ function comparedField(column) {
  * @param {AbortSignal} signal
  */
 function facet(column, { rows, counter, change }, signal) {
-  const { path } = column;
+  const path = column.key;
   const selected = () => conditionsOf(param("filter")).map((condition) => literalsIn(condition, path)).find((list) => list.length > 0) ?? [];
-  const others = () => conditionsOf(param("filter")).filter((condition) => condition !== oneOf(path, selected()));
+  const others = () => {
+    const conditions = conditionsOf(param("filter"));
+    const own = conditions.find((condition) => literalsIn(condition, path).length > 0);
+    return conditions.filter((condition) => condition !== own);
+  };
   const toggle = (/** @type {string} */ literal) => {
     const literals = selected().includes(literal) ? selected().filter((other) => other !== literal) : [...selected(), literal];
     change(filterOf([...others(), oneOf(path, literals)]));

@@ -98,7 +98,10 @@ export class Cells {
    * @param {StoredObject} row
    */
   #sources(column, row) {
-    return column.target ? [valueOf(row, column.path)].flat().flatMap((id) => this.rows.target(row, id) ?? []) : [row];
+    const follow = (/** @type {StoredObject[]} */ objects, /** @type {string} */ path) =>
+      [...new Set(objects.flatMap((o) => valueOf(o, path)))].flatMap((id) => this.rows.target(row, id) ?? []);
+
+    return column.references.reduce(follow, [row]);
   }
 
   /**
@@ -186,7 +189,7 @@ export class Cells {
     const isList = values.length > 1 || column.field.kind === "list";
     const isPill = (/** @type {unknown} */ value) => (isList || column.categories || typeof value === "boolean") && isWord(value);
     const shown = values.slice(0, maxItems).map((value, i) =>
-      (isPill(value) ? this.#pill(column, row, value) : [i > 0 && ", ", this.#value(column, row, value)]));
+      (isPill(value) ? this.#pill(column, value) : [i > 0 && ", ", this.#value(column, row, value)]));
     return [
       shown,
       values.length > maxItems && h("span", { class: "secondary" }, ` +${values.length - maxItems}`),
@@ -215,11 +218,10 @@ export class Cells {
 
   /**
    * @param {DataColumn} column
-   * @param {StoredObject} row
    * @param {unknown} value
    */
-  #pill(column, row, value) {
-    const condition = this.#condition(column, row, value);
+  #pill(column, value) {
+    const condition = this.#condition(column, value);
     const [text, style] = [h("bdi", {}, textOf(value)), pillClass(column, value)];
     if (!condition) return h("span", { class: style }, text);
     return button(text, (event) => this.#apply(condition, event), { class: style, title: `Show only ${column.label}: ${textOf(value)}` });
@@ -231,7 +233,7 @@ export class Cells {
    * @param {unknown} value
    */
   #funnel(column, row, value) {
-    const condition = this.#condition(column, row, value);
+    const condition = this.#condition(column, value);
     const shown = isInstant(value) ? day(String(value)) : this.#name(row, value) || "empty";
     const label = `Show only this ${isPrincipal(column) ? column.label : `${column.label}: ${shown}`}`;
     return condition && button("", (event) => this.#apply(condition, event), { class: "funnel", "aria-label": label, title: label });
@@ -240,18 +242,11 @@ export class Cells {
   /**
    * Returns the condition for the rows with a value; empty if there is none.
    * @param {DataColumn} column
-   * @param {StoredObject} row
    * @param {unknown} value
    */
-  #condition(column, row, value) {
+  #condition(column, value) {
     if (column.key === titleKey || isObject(value) || Array.isArray(value) || (typeof value === "string" && value.length > maxText)) return "";
-    if (!column.target) return having(column.path, value);
-    // A subquery sees only the objects of the view's scope, owner or environment, while a target can be anywhere.
-    const { scope_id: scope, owned_only: owned, environment_id: environment } = this.rows.view.query;
-    const [target] = this.#sources(column, row);
-    if (!target || scope || owned || environment) return "";
-    const type = /^[a-z_]\w*$/i.test(target.type) ? target.type : "`" + target.type.replaceAll("`", "``") + "`";
-    return `${column.path} IN (SELECT id FROM ${type} WHERE ${having(column.target, value)})`;
+    return having(column.key, value);
   }
 
   /**

@@ -4,11 +4,12 @@ import { button, h } from "../ui/dom.js";
 import { shortID } from "../ui/text.js";
 import { isInstant } from "../ui/zone.js";
 import { textOf } from "./cells.js";
-import { asPath, conditionsOf, filterOf, tokensOf } from "./filter.js";
+import { asRoute, conditionsOf, filterOf, tokensOf } from "./filter.js";
 
 /** @type {Map<string, string>} */
 const words = new Map([
-  ["=", " is "], ["!=", " is not "], ["<", " < "], [">", " > "], ["<=", " ≤ "], [">=", " ≥ "],
+  ["=", " is "], ["!=", " is not "], ["<>", " is not "],
+  ["<", " < "], [">", " > "], ["<=", " ≤ "], [">=", " ≥ "],
   ["NULL", "empty"], ["true", "yes"], ["false", "no"],
 ]);
 
@@ -18,10 +19,11 @@ const words = new Map([
  * @param {import("./columns.js").Shape} shape
  */
 function describe(token, shape) {
-  const path = asPath(token);
+  const path = asRoute(token);
   if (path) return h("bdi", {}, shape.column(path).label);
   if (!/^'.+'$/s.test(token)) {
-    const word = words.get(token) ?? (/^(and|or|not|in|is|like|select|from|where)$/i.test(token) ? token.toLowerCase() : token);
+    const isKeyword = /^(and|or|not|in|is|like|between|select|from|where)$/i.test(token);
+    const word = words.get(token) ?? (isKeyword ? token.toLowerCase() : token);
     return /^[\d"]|^(true|false)$/.test(token) ? h("strong", {}, word) : word;
   }
   const value = token.slice(1, -1).replaceAll("''", "'");
@@ -39,10 +41,21 @@ function describe(token, shape) {
  */
 function inWords(condition, shape) {
   const [, reference = "", inner] = /^(\S+) IN \(SELECT id FROM \w+ WHERE (.+)\)$/s.exec(condition) ?? [];
-  if (asPath(reference)) return [describe(reference, shape), " › ", inWords(inner, shape)];
+  if (asRoute(reference)) return [describe(reference, shape), " › ", inWords(inner, shape)];
   const [, path = "", not, part] = /^(\S+) (NOT )?LIKE '%([^%'\\]+)%'$/.exec(condition) ?? [];
-  if (asPath(path)) return [describe(path, shape), not ? " does not contain " : " contains ", h("strong", {}, h("bdi", {}, part))];
-  return tokensOf(condition).map((token) => describe(token, shape));
+  if (asRoute(path)) return [describe(path, shape), not ? " does not contain " : " contains ", h("strong", {}, h("bdi", {}, part))];
+  return withoutTimeCalls(tokensOf(condition)).map((token) => describe(token, shape));
+}
+
+/**
+ * Replaces each call of time() by its argument.
+ * @param {string[]} tokens
+ */
+function withoutTimeCalls(tokens) {
+  const isCall = (/** @type {number} */ i) =>
+    /^time$/i.test(tokens[i]) && tokens[i + 1] === "(" && tokens[i + 3] === ")";
+
+  return tokens.filter((_, i) => !isCall(i) && !isCall(i - 1) && !isCall(i - 3));
 }
 
 /**

@@ -5,15 +5,16 @@ import { me } from "../session.js";
 import { prefixOf } from "../ui/text.js";
 import { param, update } from "../url.js";
 import { fieldOfValue, fieldsFrom, literalOf, pathOf, sampleOf } from "./fields.js";
-import { asPath, partsOf, pathsIn } from "./filter.js";
+import { asRoute, partsOf, pathsIn, stepsOf } from "./filter.js";
 
 /** @typedef {import("./fields.js").DataField} DataField */
 
 /**
  * @typedef {object} DataColumn
- * @property {string} key a path, two paths with an arrow between them, or titleKey
+ * @property {string} key a path, which can have steps, or titleKey
  * @property {string} path in the object of the row; empty if the objects have no title
- * @property {string} target the path in the object that path refers to; empty for the value of path itself
+ * @property {string} target the path after the last step; empty for the value of path itself
+ * @property {string[]} references the paths before the last step
  * @property {string} label
  * @property {DataField} field describes the shown values
  * @property {boolean} refers whether path contains the IDs of objects
@@ -73,6 +74,13 @@ function categoriesOf(field, values) {
   return /^(text|list)$/.test(field.kind) && areWords && areRepeated ? distinct.map(literalOf).sort() : undefined;
 }
 
+/**
+ * Returns the field for the values that a field has in several objects.
+ * @param {DataField} field
+ * @returns {DataField}
+ */
+const listOf = (field) => (field.kind === "list" ? field : { ...field, kind: "list", item: () => field });
+
 /** The columns of some objects, from their contracts and their values. */
 export class Shape {
   /**
@@ -124,7 +132,8 @@ export class Shape {
     const asked = [...pathsIn(String(query.filter ?? "")), ...pathsIn(param("order"))];
     const own = query.type ? [...this.#labelKeys(), ...this.#keysOfType()] : [titleKey, "type", ...this.#sharedKeys()];
     const last = query.type ? ["updated_at"] : ["owner_id", "updated_at"];
-    const added = asked.filter((path) => !last.includes(path) && (own[0] !== titleKey || path !== this.titlePath));
+    const shown = [...last, ...own.map((key) => this.orderedPath(this.column(key)))];
+    const added = asked.filter((path) => !shown.includes(path));
     return [...new Set([...own.slice(0, maxColumns), ...added, ...last])];
   }
 
@@ -159,16 +168,42 @@ export class Shape {
    * @returns {DataColumn}
    */
   column(key) {
-    if (key === titleKey) return { key, path: this.titlePath, target: "", label: "Object", field: fieldOfValue([key], key), refers: false };
-    const [path, target] = splitKey(key);
+    const plain = { key, target: "", references: [], refers: false };
+    if (key === titleKey) return { ...plain, path: this.titlePath, label: "Object", field: fieldOfValue([key], key) };
+
+    const steps = stepsOf(key);
+    const [path = "", ...rest] = steps;
     const { field, label } = this.#describe(path);
-    const values = this.samples.map((o) => valueOf(o, path));
-    if (target) {
-      const inner = this.ofTargets(path).column(target);
-      return { ...inner, key, path, target, label: `${label} › ${inner.label}`, refers: true };
+
+    if (rest.length > 0) {
+      const inner = this.ofTargets(path).column(rest.join("->"));
+      return {
+        ...inner, key, path, refers: true,
+        target: steps[rest.length],
+        references: steps.slice(0, -1),
+        label: `${label} › ${inner.label}`,
+        field: field.kind === "list" ? listOf(inner.field) : inner.field,
+      };
     }
+
+    const values = this.samples.map((o) => valueOf(o, path));
     const refers = path !== "id" && (field.references !== undefined || values.flat().some(isReference));
-    return { key, path, target, label, field, refers, categories: propertyColumns.has(path) ? undefined : categoriesOf(field, values) };
+    const categories = propertyColumns.has(path) ? undefined : categoriesOf(field, values);
+
+    return { ...plain, path, label, field, refers, categories };
+  }
+
+  /**
+   * Returns the path of the values that a column shows: for a reference, that of the title of its targets. It is empty
+   * if there is no title.
+   * @param {DataColumn} column
+   */
+  orderedPath({ key, path, target, refers }) {
+    if (target) return key;
+    if (!refers) return path;
+
+    const title = this.ofTargets(path).titlePath;
+    return title && `${path}->${title}`;
   }
 
   /**
@@ -177,7 +212,7 @@ export class Shape {
    */
   ofTargets(path) {
     const referred = new Set(this.samples.flatMap((o) => valueOf(o, path)));
-    return new Shape([], this.targets.filter((o) => referred.has(o.id)));
+    return new Shape([], this.targets.filter((o) => referred.has(o.id)), this.targets);
   }
 
   /** @param {string} path */
@@ -194,18 +229,8 @@ export class Shape {
     const field = steps[steps.length - 1];
     const isInList = steps.slice(0, -1).some((step) => step.kind === "list");
     const label = steps.map((step) => step.label).join(" › ");
-    return { label, field: isInList ? { ...field, kind: /** @type {const} */ ("list"), item: () => field } : field };
+    return { label, field: isInList ? listOf(field) : field };
   }
-}
-
-/**
- * Returns the path of a key, and its path in the target. Both are empty unless they are valid.
- * @param {string} key
- */
-function splitKey(key) {
-  const [, path = "", target] = /^((?:`[^`]*`|[^`-])+)(?:->(.+))?$/s.exec(key) ?? [];
-  if (target === undefined) return [asPath(path), ""];
-  return asPath(path).startsWith("data.") && asPath(target) ? [asPath(path), asPath(target)] : ["", ""];
 }
 
 /**
@@ -213,7 +238,7 @@ function splitKey(key) {
  * @param {string} text
  */
 export function keysIn(text) {
-  const keys = partsOf(text).map((key) => (key === titleKey ? key : splitKey(key).filter(Boolean).join("->")));
+  const keys = partsOf(text).map((key) => (key === titleKey ? key : asRoute(key)));
   return [...new Set(keys.filter(Boolean))].slice(0, maxColumns);
 }
 

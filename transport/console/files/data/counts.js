@@ -40,10 +40,18 @@ export async function countObjects(screen, input, options) {
 /**
  * @param {View} screen
  * @param {import("./view.js").DataView} view
+ * @param {import("./warnings.js").Warnings} warnings takes the findings of the view's filter
  * @returns {Counter}
  */
-export const counterOf = (screen, view) => (changes, signal) =>
-  countObjects(screen, countInput({ ...view.query, ...changes }), { ...callOptions(view), signal });
+export const counterOf = (screen, view, warnings) => async (changes, signal) => {
+  const query = { ...view.query, ...changes };
+  const counted = await countObjects(screen, countInput(query), { ...callOptions(view), signal });
+
+  const isOfView = ["type", "filter", "time_zone"].every((name) => query[name] === view.query[name]);
+  if (isOfView) warnings.addCount(counted);
+
+  return warnings.without(counted);
+};
 
 /** The changes with which a counter ignores the filter and the search of its view. */
 export const unfiltered = { filter: "", search: "", created_after: "", created_before: "" };

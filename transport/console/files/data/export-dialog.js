@@ -1,6 +1,7 @@
 // Saves all rows of a view. The node writes the parts of the file, and the browser joins them.
 import { pages } from "../pages.js";
 import { announce, button, fill, h, note, save } from "../ui/dom.js";
+import { warningsOf } from "../ui/findings.js";
 import { field, form, select } from "../ui/form.js";
 import { count, number, sentence } from "../ui/text.js";
 import { localDay } from "../ui/zone.js";
@@ -27,7 +28,8 @@ async function readParts(input, options, progress) {
   const load = pages("object.render", { ...input, limit: 200 }, options);
   let page = await pages("object.render", { ...input, limit: 200, count: "exact" }, options)("");
   const total = page.total ?? 0;
-  const { warning } = page;
+  /** @type {Set<string>} */
+  const warnings = new Set();
   progress.max = total || 1;
   for (;;) {
     for (const { text, objects, redacted } of page.items) {
@@ -37,12 +39,14 @@ async function readParts(input, options, progress) {
       file.objects += objects;
       file.redacted += redacted;
     }
+    const examined = page.denied ? { findings: page.findings } : page; // its warning has the number of one page
+    for (const text of warningsOf(examined)) warnings.add(text);
     file.denied += page.denied ?? 0;
     file.offersOmitted ||= !!page.offers_omitted;
     if (Math.max(total, file.objects) > maxObjects) throw tooLarge(count(maxObjects, "object"));
     if (file.bytes > maxMebibytes * 2 ** 20) throw tooLarge(`${maxMebibytes} MiB`);
     progress.value = file.objects;
-    if (!page.next_cursor) return { ...file, warning, missing: total - file.objects };
+    if (!page.next_cursor) return { ...file, warnings, missing: total - file.objects };
     page = await load(page.next_cursor);
   }
 }
@@ -79,7 +83,7 @@ export function exportForm(view, withNames, dialog, signal) {
         `${count(file.redacted, "row has", "rows have")} values that are hidden from you or erased. The file has masks or gaps in their place.`),
       file.missing > 0 && h("p", { class: "warning" }, `The file lacks ${count(file.missing, "object")} that you can no longer read.`),
       file.denied > 0 && h("p", { class: "warning" }, `The file lacks ${count(file.denied, "object")} that a rule denies you to read.`),
-      file.warning && !file.denied && h("p", { class: "warning" }, sentence(file.warning)),
+      [...file.warnings].map((text) => h("p", { class: "warning" }, sentence(text))),
       file.offersOmitted && h("p", { class: "warning" }, "Some objects that are only offered to you are missing. Accept the offers to export them."),
       h("div", { class: "row" }, done));
     done.focus();

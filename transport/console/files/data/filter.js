@@ -6,12 +6,19 @@ import { literalOf, pathOf } from "./fields.js";
 /** The members of an object that are paths besides those in its data. */
 export const properties = ["id", "type", "owner_id", "version", "created_at", "updated_at", "created_by"];
 
+const word = /(?:`[^`]*`|[\p{L}\p{M}\p{N}_.])+/u.source;
+const quoted = /'(?:[^']|'')*'|"(?:[^"\\]|\\.)*"/u.source;
+const token = new RegExp(`${quoted}|${word}(?:\\s*->\\s*${word})*|\\s+|[<>!]=|<>|.`, "gsu");
+
+/** The number of steps through references that a path can have. */
+const maxSteps = 3;
+
 /**
- * Splits a filter into quoted texts, words or paths, white space and single other characters.
+ * Splits a filter into quoted texts, words or paths with their steps, white space and single other characters.
  * @param {string} text
  * @returns {string[]}
  */
-export const tokensOf = (text) => text.match(/'(?:[^']|'')*'|"(?:[^"\\]|\\.)*"|(?:`[^`]*`|[\p{L}\p{M}\p{N}_.])+|\s+|[<>!]=|./gsu) ?? [];
+export const tokensOf = (text) => text.match(token) ?? [];
 
 /**
  * Returns a path in the spelling of pathOf; empty if the text is not a path.
@@ -24,24 +31,48 @@ export function asPath(text) {
 }
 
 /**
+ * Returns the paths between the arrows of a text, as asPath does; none unless all are valid.
+ * @param {string} text
+ */
+export function stepsOf(text) {
+  const paths = text.split(/->(?=(?:[^`]*`[^`]*`)*[^`]*$)/).map((part) => asPath(part.trim()));
+  const isValid = paths.every((path, i) => (i < paths.length - 1 ? path.startsWith("data.") : path));
+
+  return isValid && paths.length <= maxSteps + 1 ? paths : [];
+}
+
+/**
+ * Is asPath for a path that can have steps, such as data.customer->data.name.
+ * @param {string} text
+ */
+export const asRoute = (text) => stepsOf(text).join("->");
+
+/**
  * Returns the parts of a list with commas, which a path can contain between backquotes.
  * @param {string} text
  */
 export const partsOf = (text) => (text.match(/(?:`[^`]*`|[^,`])+/g) ?? []).map((part) => part.trim()).filter(Boolean);
 
 /**
- * Returns the parts of a filter between a keyword that is outside of all parentheses.
+ * Returns the parts of a filter between a keyword that is outside of all parentheses, and not the AND of a BETWEEN.
  * @param {string} filter
  * @param {string} keyword
  */
 function splitAt(filter, keyword) {
   const parts = [""];
   let depth = 0;
+  let inBetween = false;
+
   for (const token of tokensOf(filter)) {
     depth += Number(token === "(") - Number(token === ")");
-    if (depth === 0 && token.toUpperCase() === keyword) parts.push("");
+    const outer = depth === 0 ? token.toUpperCase() : "";
+
+    if (outer === keyword && !inBetween) parts.push("");
     else parts[parts.length - 1] += token;
+
+    if (outer === "BETWEEN" || outer === "AND") inBetween = outer === "BETWEEN";
   }
+
   return parts.map((part) => part.trim()).filter(Boolean);
 }
 
@@ -70,19 +101,63 @@ export function filterOf(conditions) {
 export const withCondition = (filter, condition) => filterOf([...conditionsOf(filter), condition]);
 
 /**
- * Returns the paths that a filter or an order names, except those in subqueries.
+ * Returns the paths that a filter or an order names with their steps, except those in subqueries and referrers.
  * @param {string} text
  */
 export function pathsIn(text) {
   const paths = [];
-  let depthInSubquery = 0;
-  for (const token of tokensOf(text)) {
-    if (depthInSubquery > 0) depthInSubquery += Number(token === "(") - Number(token === ")");
-    else if (token.toUpperCase() === "SELECT") depthInSubquery = 1;
-    else paths.push(asPath(token));
+  let depthInOtherType = 0;
+  let previous = "";
+
+  for (const token of tokensOf(text).filter((token) => token.trim())) {
+    if (depthInOtherType > 0) depthInOtherType += Number(token === "(") - Number(token === ")");
+    else if (/^(\(select|referrers\()$/i.test(previous + token)) depthInOtherType = 1;
+    else paths.push(asRoute(token));
+    previous = token;
   }
+
   return paths.filter(Boolean);
 }
+
+/**
+ * Reports whether a filter or an order calls time(), whose result depends on the zone of the query.
+ * @param {string} text
+ */
+export const callsTime = (text) => /\btime\s*\(/i.test(text.replace(new RegExp(quoted, "gs"), ""));
+
+const datePattern = /([1-8]\d{3})[-/](\d\d?)[-/](\d\d?)/.source;
+const clockPattern = /[T ]([01]?\d|2[0-3])(:[0-5]\d){1,2}(\.\d+)? ?(Z|UTC|[-+][01]\d(:?[0-5]\d)?)?/.source;
+const timeLiteral = new RegExp(`^'${datePattern}(${clockPattern})?'$`, "i");
+
+/**
+ * Reports whether time() accepts a literal.
+ * @param {string} literal
+ */
+function isTime(literal) {
+  const [, year, month, day] = timeLiteral.exec(literal)?.map(Number) ?? [];
+  return new Date(Date.UTC(year, month - 1, day)).getUTCMonth() === month - 1;
+}
+
+/**
+ * Returns a literal for a comparison. A date or a time is in time(), so that it matches in every spelling.
+ * @param {string} literal
+ */
+const compared = (literal) => (isTime(literal) ? `time(${literal})` : literal);
+
+/**
+ * Returns the comparison of a path with a value.
+ * @param {string} path
+ * @param {string} symbol such as <=
+ * @param {unknown} value
+ */
+export const comparison = (path, symbol, value) => `${path} ${symbol} ${compared(literalOf(value))}`;
+
+/**
+ * @param {string} path
+ * @param {string[]} operands
+ */
+const equalTo = (path, operands) =>
+  (operands.length === 1 ? `${path} = ${operands[0]}` : `${path} IN (${operands.join(", ")})`);
 
 /**
  * Returns the condition that a path has one of some values.
@@ -91,17 +166,17 @@ export function pathsIn(text) {
  */
 export function oneOf(path, literals) {
   if (literals.length === 0) return "";
-  return literals.length === 1 ? `${path} = ${literals[0]}` : `${path} IN (${literals.join(", ")})`;
+  return equalTo(path, literals.every(isTime) ? literals.map(compared) : literals); // IN does not mix the two
 }
 
 /**
- * Returns the literals of a condition that oneOf has written for a path; none for any other condition.
+ * Returns the literals of a condition in the form of oneOf, also without time(); none for any other condition.
  * @param {string} condition
  * @param {string} path
  */
 export function literalsIn(condition, path) {
   const literals = condition.slice(path.length).match(/'(?:[^']|'')*'|"(?:[^"\\]|\\.)*"|-?\d[-+.\w]*|true|false/gs) ?? [];
-  return oneOf(path, literals) === condition ? literals : [];
+  return [oneOf(path, literals), equalTo(path, literals)].includes(condition) ? literals : [];
 }
 
 /**
@@ -127,8 +202,9 @@ export function within(path, period, instants) {
   const first = `${year}-${month ?? "01"}-${day ?? "01"}`;
   const last = `${year}-${month ?? "12"}-${day ?? lastOfMonth}`;
   if (!instants && first === last) return oneOf(path, [literalOf(first)]);
-  const [from, until] = instants ? [startOfDay(first), endOfDay(last)] : [first, last];
-  return `(${path} >= ${literalOf(from)} AND ${path} <= ${literalOf(until)})`;
+
+  const bounds = instants ? [startOfDay(first), endOfDay(last)] : [first, last];
+  return `${path} BETWEEN ${bounds.map((bound) => `time(${literalOf(bound)})`).join(" AND ")}`;
 }
 
 /**

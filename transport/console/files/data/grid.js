@@ -20,11 +20,13 @@ import { Sums } from "./sums.js";
 /**
  * Returns why the API cannot sort by a column; undefined if it can.
  * @param {DataColumn} column
+ * @param {import("./columns.js").Shape} shape
  */
-function whyUnsorted({ path, refers, field }) {
-  if (refers) return "This column does not sort, since its values come from other objects";
+function whyUnsorted(column, shape) {
+  const { field, target } = column;
   if (field.kind === "list" || field.kind === "object") return "Lists and maps do not sort";
-  return path ? undefined : "This column does not sort, since the objects have no title";
+  if (target && field.kind === "reference") return "This column does not sort, since its values are IDs";
+  return shape.orderedPath(column) ? undefined : "This column does not sort, since the objects have no title";
 }
 
 export class Grid {
@@ -69,7 +71,7 @@ export class Grid {
       {
         title: first.label,
         sort: this.#sort(first),
-        hint: whyUnsorted(first),
+        hint: whyUnsorted(first, rows.shape),
         wrap: !!param("search"),
         leadTitle: () => selection?.boxForShown(),
         lead: (o) => selection?.box(o, cells.text(first, o) || o.id),
@@ -79,7 +81,7 @@ export class Grid {
       ...others.map((column, i) => ({
         title: column.label,
         sort: this.#sort(column),
-        hint: whyUnsorted(column),
+        hint: whyUnsorted(column, rows.shape),
         fits: (/** @type {StoredObject} */ o) => fits(column, o, cells, this.#widths[i + 1]),
         numeric: column.field.kind === "number" && !items.some((o) => rows.keys.target(column, o)),
         cell: (/** @type {StoredObject} */ o) => cells.cell(column, o),
@@ -93,9 +95,12 @@ export class Grid {
    * @returns {Column<StoredObject>["sort"]}
    */
   #sort(column) {
-    if (whyUnsorted(column)) return undefined;
-    const { path, field } = column;
-    const term = path.startsWith("data.") && /^(text|long)$/.test(field.kind) ? `lower(${path})` : path;
+    const { shape } = this.rows;
+    if (whyUnsorted(column, shape)) return undefined;
+
+    const path = shape.orderedPath(column);
+    const isText = path.startsWith("data.") && /^(text|long)$/.test(shape.column(path).field.kind);
+    const term = isText ? `lower(${path})` : path;
     const toggle = (/** @type {MouseEvent} */ event) => {
       update({ order: nextOrder(param("order"), term, event.shiftKey) });
       this.rows.arrange();

@@ -3,7 +3,7 @@ import { call } from "../api.js";
 import { param } from "../url.js";
 import { keysIn, Shape, titleKey } from "./columns.js";
 import { contractsOf, orgOfSamples } from "./fields.js";
-import { partsOf } from "./filter.js";
+import { asPath, partsOf } from "./filter.js";
 import { Keys } from "./keys.js";
 import { callOptions } from "./view.js";
 
@@ -58,7 +58,7 @@ export class Rows {
   get pathsWithNames() {
     const expanded = partsOf(this.expand);
     return [...new Set(this.paths.flatMap((path) => {
-      const title = expanded.includes(path) && this.shape.ofTargets(path).titlePath;
+      const title = expanded.includes(path) && asPath(path) && this.shape.ofTargets(path).titlePath;
       return title ? [path, `${path}->${title}`] : [path];
     }))];
   }
@@ -72,7 +72,8 @@ export class Rows {
 
   /** The paths whose targets the columns show, as object.list takes them. */
   get expand() {
-    const paths = new Set(this.columns.filter((column) => column.refers).map((column) => column.path));
+    const referring = this.columns.filter((column) => column.refers);
+    const paths = new Set(referring.map((column) => column.references.join("->") || column.path));
     return [...paths].slice(0, maxExpanded).sort().join(",");
   }
 

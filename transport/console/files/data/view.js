@@ -1,5 +1,7 @@
 // What the data browser shows, for the commands that work on it.
+import { zoneName } from "../ui/zone.js";
 import { param } from "../url.js";
+import { callsTime } from "./filter.js";
 
 /**
  * @typedef {object} DataView
@@ -63,6 +65,7 @@ export const viewOfURL = (columns, reload) => ({
       created_after: param("created_after"),
       created_before: param("created_before"),
       order: param("order") || (param("search") ? "" : "-created_at"),
+      time_zone: [param("filter"), param("order")].some(callsTime) ? zoneName() : "",
     };
     return Object.fromEntries(Object.entries(members).filter(([, value]) => value));
   },
