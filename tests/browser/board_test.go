@@ -220,14 +220,21 @@ func (b boardUsers) vote() {
 	b.visitor.expect(voteCounts, "2", "1", "0")
 	eval[bool](b.visitor, `Boolean(window.firstCard = document.querySelector("#ideas article"))`)
 	b.cleo.click("Vote for " + shortcuts + "*")
-	b.expectEverywhere(voteCounts, "2", "1", "1")
+	b.expectEverywhere(voteCounts, "2", "1", "1") // of two ideas with equal votes, the newer one is first
 	if !eval[bool](b.visitor, "firstCard.isConnected") {
 		b.visitor.t.Error("a vote has replaced the card of another idea")
 	}
 	b.cleo.expect(voteCounts+"[aria-pressed=true]", "1")
 	b.annAgain.click("Vote for " + csvExport + "*") // withdraws the vote
-	b.ann.expect(voteCounts, "2", "0", "1")
+	b.expectEverywhere(ideaTitles, darkMode, shortcuts, csvExport)
+	b.ann.expect(voteCounts, "2", "1", "0")
 	b.ann.expect(voteCounts+"[aria-pressed=true]", "2")
+
+	b.visitor.click("Newest")
+	b.visitor.expect(ideaTitles, darkMode, csvExport, shortcuts)
+	b.visitor.expect("#orders [aria-current=true]", "Newest")
+	b.visitor.click("Most votes")
+	b.visitor.expect(ideaTitles, darkMode, shortcuts, csvExport)
 }
 
 // outlastTokens waits until the node rejects the tokens of all tabs. A refresh token that both of Ann's tabs use would end the session.
@@ -238,9 +245,9 @@ func (b boardUsers) outlastTokens(t *testing.T) {
 		return problem["code"] == "token-expired"
 	})
 	b.ann.click("Vote for " + shortcuts + "*")
-	b.expectEverywhere(voteCounts, "2", "0", "2")
+	b.expectEverywhere(voteCounts, "2", "2", "0")
 	b.annAgain.click("Vote for " + csvExport + "*")
-	b.expectEverywhere(voteCounts, "2", "1", "2")
+	b.expectEverywhere(voteCounts, "2", "2", "1")
 	refreshes := slices.DeleteFunc(slices.Concat(b.ann.requests("/v1/auth/refresh"), b.annAgain.requests("/v1/auth/refresh")),
 		func(r request) bool { return r.method != http.MethodPost })
 	if len(refreshes) == 0 || slices.ContainsFunc(refreshes, func(r request) bool { return r.status >= 400 }) {
@@ -260,7 +267,7 @@ func (b boardUsers) postAndComment() {
 	b.cleo.keepPicture("board-post")
 	b.cleo.click("Post")
 	b.cleo.expect(ideaTitles, markupTitle)
-	b.visitor.expect(ideaTitles, markupTitle, darkMode, csvExport, shortcuts)
+	b.visitor.expect(ideaTitles, darkMode, shortcuts, csvExport, markupTitle)
 
 	b.ann.click(markupTitle)
 	b.ann.expect(ideaTitles, markupTitle)
@@ -274,22 +281,23 @@ func (b boardUsers) postAndComment() {
 	if got := b.cleo.value("#comment textarea"); got != draft {
 		b.cleo.t.Errorf("a live update changed the draft to %q", got)
 	}
-	b.annAgain.expect("#ideas .comments", "1 comment", "2 comments", "0 comments", "0 comments")
+	b.annAgain.expect("#ideas .comments", "2 comments", "0 comments", "1 comment", "0 comments")
 	b.cleo.inspect("board-idea")
 }
 
 func (b boardUsers) setStatus() {
 	b.cleo.expect("#ideas select:not([hidden])")
+	b.sam.click("Newest")
 	b.sam.expect(ideaTitles, markupTitle, darkMode, csvExport, shortcuts)
 	eval[bool](b.sam, `Object.assign(document.querySelector("#ideas select"), {value: "declined"}).dispatchEvent(new Event("change"))`)
 	b.cleo.expect("#ideas .status", "declined")
-	b.visitor.expect("#ideas .status", "declined", "planned", "open", "done")
+	b.visitor.expect("#ideas .status", "planned", "done", "declined", "open")
 	b.sam.inspect("board-staff")
 }
 
 func (b boardUsers) deleteIdea(t *testing.T) {
 	b.sam.click("Delete")
-	b.visitor.expect(ideaTitles, darkMode, csvExport, shortcuts)
+	b.visitor.expect(ideaTitles, darkMode, shortcuts, csvExport)
 	b.ann.expect(ideaTitles)
 	b.ann.expect(commentTexts)
 	until(t, "the deletion of its comment and its vote", func() bool {
@@ -302,7 +310,7 @@ func (b boardUsers) logOut() {
 	b.ann.click("Log out")
 	b.annAgain.expect("#name", "")
 	b.annAgain.expect(voteCounts + "[aria-pressed=true]")
-	b.annAgain.expect(voteCounts, "2", "1", "2")
+	b.annAgain.expect(voteCounts, "2", "2", "1")
 	b.annAgain.expect("#error", "")
 }
 

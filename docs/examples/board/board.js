@@ -31,7 +31,7 @@ const watchOptions = { onError: (/** @type {unknown} */ error) => ($("#error").t
 /** @type {(selector: string, within?: ParentNode) => any} */
 const $ = (selector, within = document) => within.querySelector(selector);
 
-/** Returns the part of the URL after #, which names the view: search, page or idea. */
+/** Returns the part of the URL after #, which names the view: search, order, page or idea. */
 const view = () => new URLSearchParams(location.hash.slice(1));
 
 /**
@@ -156,6 +156,7 @@ $("#logout").onclick = reporting(() => session.logout());
 function showView() {
     const idea = view().get("idea");
     const search = view().get("search") || undefined;
+    const isNewest = view().get("order") === "newest";
     const board = { scope_id: scope, expand: /** @type {const} */ ("data.author") };
     const paged = { ...board, limit: PAGE_SIZE, offset: (pageNumber() - 1) * PAGE_SIZE };
     const ideas = { referrers: `${VOTES},${COMMENTS}` };
@@ -167,11 +168,15 @@ function showView() {
             db.comment.watch({ ...paged, filter: filter`data.idea = ${idea}`, order: "-created_at" }, showComments, watchOptions),
         ];
     } else {
-        const order = search ? undefined : "-created_at";
+        const listed = isNewest ? "-created_at" : `-referrers(${VOTES}),-created_at`;
+        const order = search ? undefined : listed;
         watches = [db.idea.watch({ ...paged, ...ideas, search, search_in: search && "data.title,data.text", order }, showIdeas, watchOptions)];
     }
     $("#search").words.value = search ?? "";
     $("#search").hidden = Boolean(idea);
+    $("#orders").hidden = Boolean(idea || search);
+    $("#by-votes").ariaCurrent = String(!isNewest);
+    $("#by-time").ariaCurrent = String(isNewest);
     $("#back").hidden = !idea;
     $("#comments").replaceChildren();
 }
