@@ -82,6 +82,8 @@ func (r *request) page(o *op.Operation, in invocation, edit func(item object)) (
 		if err == nil && total != nil {
 			out["total"] = total
 		}
+
+		room := maxResult - reserve - fitFindings(o, out)
 		items := decoded[[]object](out["items"])
 		if o.Kind == op.KindQuery && (string(out["items"]) == "[]" || string(out["count"]) == "0") {
 			hintAtNullTexts(out, in.input)
@@ -92,6 +94,7 @@ func (r *request) page(o *op.Operation, in invocation, edit func(item object)) (
 		if limit < math.MaxInt {
 			hintAtShortenedPage(out, o)
 		}
+
 		fitting, size := 0, 0
 		share := len(out["included"]) / len(items) // an estimate, which the next attempt corrects
 		for _, item := range items {
@@ -102,13 +105,14 @@ func (r *request) page(o *op.Operation, in invocation, edit func(item object)) (
 				outline(item, reserve)
 			}
 			size += len(encode(item)) + 1 + share
-			if size <= maxResult-reserve {
+			if size <= room {
 				fitting++
 			}
 		}
+
 		switch fitting = max(fitting, 1); {
 		case len(items) == 1:
-			out["items"] = encode([]json.RawMessage{fitTo(items[0], maxResult-reserve)})
+			out["items"] = encode([]json.RawMessage{fitTo(items[0], room)})
 			return out, nil
 		case fitting == len(items) || !limits || fitting >= limit:
 			out["items"] = encode(items)

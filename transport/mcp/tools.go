@@ -46,6 +46,9 @@ const (
 	countArgument     = "count"
 )
 
+// environmentDoc is shorter than the description in the operations, since each prompt contains the list of tools.
+const environmentDoc = "only objects in or shared into this environment; default: in none"
+
 func tools() []*tool {
 	generic := []*op.Field{
 		{Name: operationArgument, Shape: &op.Shape{Form: op.FormString}, Required: true, Doc: "a name from find_operations"},
@@ -81,10 +84,19 @@ func tools() []*tool {
 			docs: map[string]string{
 				"search":  `a few keywords, not a question: all must match; also "a phrase", prefix* and -excluded`,
 				"through": "IDs of targets; needed for a reference with inherit",
+				"filter": "an SQL WHERE clause, such as data.author->data.name = 'Ann' AND data.due < time('2027-04-01'); " +
+					"-> follows a reference",
+				"order": "up to three of data.due, -data.due (reversed), lower(data.author->data.name), " +
+					"-referrers(vote:data.idea); default: oldest or best hit first",
+				"time_zone": "for time(), such as Europe/Berlin; default UTC",
+				"strict":    "fail if the query has findings",
+				"limit":     "1 to 200, default 50",
+
+				"environment_id": environmentDoc,
 			},
 			only: []string{
 				"type", "filter", "search", "search_in", "order", "owned_only", "include", "scope_id", "environment_id", "limit", "cursor", "offset",
-				"fields", "expand", "expand_fields", "referrers", "through",
+				"fields", "expand", "expand_fields", "referrers", "through", "time_zone", "strict",
 			},
 			extra: []*op.Field{{Name: countArgument, Shape: &op.Shape{Form: op.FormString}, Enum: []string{"exact"}, Doc: "add the total of all pages"}},
 		},
@@ -92,6 +104,7 @@ func tools() []*tool {
 			name: "list_types", operation: "object.count", call: listTypes, only: []string{"type", "environment_id"}, extra: []*op.Field{offset},
 			summary: "Show which data exist: the types of objects, with their counts and contracts (JSON Schemas).",
 			doc:     "If a contract is truncated, pass its type.",
+			docs:    map[string]string{"environment_id": environmentDoc},
 		},
 		{
 			name: "read_file", operation: download, show: readFile, only: []string{"id", "version"},
