@@ -66,4 +66,5 @@ func caller(ctx context.Context, runner op.Runner) (urn.ID, error) {
 var flagNames = map[string]string{
 	"type": "--type", "key": "--key", "scope_id": "--scope-id", "level": "--level", "filter": "--filter", "search": "--search",
 	"include": "--include", "ids": "--ids", "at": "--at", "environment_id": "--environment-id", "through": "--through",
+	"time_zone": "--time-zone",
 }

@@ -2,7 +2,6 @@ package bulk
 
 import (
 	"bytes"
-	"cmp"
 	"compress/gzip"
 	"context"
 	"encoding/json"
@@ -23,7 +22,6 @@ import (
 	"github.com/weir-store/weir/cmd/weir/terminal"
 	"github.com/weir-store/weir/cmd/weir/verbs"
 	"github.com/weir-store/weir/core/canon"
-	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/portable"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -41,8 +39,7 @@ type export struct {
 	runner      op.Runner
 	progress    *terminal.Bar
 	totals      exportTotals
-	// warning comes from the first page.
-	warning string
+	warnings    pageWarnings
 }
 
 // exportTotals are the output of weir export.
@@ -77,6 +74,9 @@ func exportCommand(target *remote.Target, progress *terminal.Bar) *cobra.Command
 	f := c.Flags()
 	f.StringVar(&e.input.Type, "type", "", "only objects of this type")
 	f.StringVar(&e.input.Filter, "filter", "", "only objects that satisfy this condition, as for weir object list")
+	f.StringVar(&e.input.TimeZone, "time-zone", "",
+		"the IANA time zone of the times without an offset in time(), such as Europe/Berlin (default UTC)")
+	f.BoolVar(&e.input.Strict, "strict", false, "fail if the filter has findings")
 	f.StringVar(&e.input.Search, "search", "", "only objects that contain these words")
 	f.StringVar((*string)(&e.input.ScopeID), "scope-id", "", "only objects that you read because they are shared into this scope")
 	f.StringVar((*string)(&e.input.EnvironmentID), "environment-id", "", "only objects in this environment, and those shared into it")
@@ -123,7 +123,8 @@ func (e *export) run(c *cobra.Command, path string, fields []string, target *rem
 	if e.runner, _, err = connect(c.Context(), target, &e.input.ScopeID, &e.input.EnvironmentID); err != nil {
 		return err
 	}
-	defer func() { printWarning(c, cmp.Or(objects.DeniedWarning(e.totals.Denied), e.warning)) }()
+	defer e.warnings.print(c)
+
 	if path == "-" {
 		return e.write(c.Context(), c.OutOrStdout(), "")
 	}
@@ -152,7 +153,7 @@ func (e *export) run(c *cobra.Command, path string, fields []string, target *rem
 	if table && (t.Erased > 0 || t.Redacted > 0 && !e.withID) {
 		c.PrintErrf("warning: CSV cannot mark that %d versions have fields hidden from you and %d are erased; to edit and import them, export with --with-id\n", t.Redacted, t.Erased)
 	}
-	if t.Objects == 0 && e.input.ScopeID != "" && e.warning == "" {
+	if t.Objects == 0 && e.input.ScopeID != "" && e.warnings.warning == "" {
 		c.PrintErrln("note: an export with --scope-id needs a membership; for your own objects, use --owned-only without it")
 	}
 	counts := fmt.Sprintf("%d objects, %d versions", t.Objects, t.Versions)
@@ -164,10 +165,11 @@ func (e *export) run(c *cobra.Command, path string, fields []string, target *rem
 
 // page is a page of object.export with its items unparsed.
 type page struct {
-	Items      []json.RawMessage `json:"items"`
-	NextCursor string            `json:"next_cursor"`
-	Warning    string            `json:"warning"`
-	Denied     uint64            `json:"denied"`
+	Items      []json.RawMessage  `json:"items"`
+	NextCursor string             `json:"next_cursor"`
+	Warning    string             `json:"warning"`
+	Denied     uint64             `json:"denied"`
+	Findings   *[]op.GuardFinding `json:"findings"`
 	revision   uint64
 }
 
@@ -179,7 +181,6 @@ func (e *export) write(ctx context.Context, out io.Writer, tableDir string) erro
 		return err
 	}
 	e.totals.Revision = first.revision
-	e.warning = first.Warning
 
 	w, err := e.writer(ctx, out, tableDir)
 	if err != nil {
@@ -252,6 +253,8 @@ func (e *export) copy(ctx context.Context, w versionWriter, pages <-chan page) e
 	t, last := &e.totals, urn.ID("")
 	for p := range pages {
 		t.Denied += p.Denied
+		e.warnings.add(p.Warning, p.Findings, p.Denied)
+
 		for _, version := range p.Items {
 			if id := bytes.Trim(canon.Peek(version, "id"), `"`); urn.ID(id) != last {
 				if err := e.copyFiles(ctx, w, last); err != nil {

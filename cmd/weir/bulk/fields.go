@@ -21,12 +21,20 @@ type fieldWriter struct {
 func parseFields(list string) (*fieldWriter, error) {
 	w := &fieldWriter{}
 	for _, text := range datafile.SplitPaths(list) {
-		path, f := search.ParsePath(text, "/fields")
+		route, f := search.ParseRoute(text, "/fields")
 		if f != nil {
 			return nil, &failure.CallError{Flags: map[string]string{"fields": "--fields"}, Err: f}
 		}
-		w.paths = append(w.paths, path)
+
+		if route.HasSteps() { // object.export includes no targets
+			return nil, &failure.UsageError{
+				Key: "--fields", Problem: "cannot follow references", Fix: "use weir object render --format csv --columns",
+			}
+		}
+
+		w.paths = append(w.paths, route[0])
 	}
+
 	if w.paths == nil {
 		return nil, &failure.UsageError{Key: "--fields", Problem: "is empty", Fix: "list paths, such as id,data.name"}
 	}

@@ -52,15 +52,16 @@ func printParts(c *cobra.Command, runner op.Runner, call *op.Call) error {
 	}
 	in.Limit = cmp.Or(in.Limit, op.MaxLimit)
 
+	var warnings pageWarnings
+	defer warnings.print(c)
+
 	for first := true; first || in.Cursor != ""; first = false {
 		page, err := portable.Render.Call(c.Context(), runner, in)
 		if err != nil {
 			return err
 		}
 
-		if first {
-			printWarning(c, page.Warning)
-		}
+		warnings.add(page.Warning, page.Findings, page.Denied)
 
 		for _, part := range page.Items {
 			if _, err := io.WriteString(c.OutOrStdout(), part.Text); err != nil {

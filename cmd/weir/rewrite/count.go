@@ -27,7 +27,8 @@ func (r *rewrite) count(ctx context.Context) {
 // warnOfHiddenFilter warns if the filter tests a path that is hidden in some objects. A list does not report
 // that, but a count names the hidden paths of its measures. It ignores errors, which the list then reports.
 func (r *rewrite) warnOfHiddenFilter(ctx context.Context) {
-	paths := regexp.MustCompile(`\bdata(\.([\pL\pN_]+|`+"`[^`]+`))+").FindAllString(r.list.Filter, -1)
+	const path = `\bdata(\.([\pL\pN_]+|` + "`[^`]+`))+"
+	paths := regexp.MustCompile(path+`(\s*->\s*`+path+`)*`).FindAllString(r.list.Filter, -1)
 
 	for some := range slices.Chunk(slicesx.SortUnique(paths), maxMeasures) {
 		in := r.countInput()

@@ -20,6 +20,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -146,6 +147,10 @@ func (r *report) warnLast(text string) {
 func (r *report) addPage(page *op.Page[objects.Object]) {
 	if page.OffersOmitted {
 		r.warn("objects that are only offered to you were left out; accept the offers first")
+	}
+
+	for _, f := range optional.Or(page.Findings, nil) {
+		r.warn(f.Warning())
 	}
 
 	if page.Denied == 0 {

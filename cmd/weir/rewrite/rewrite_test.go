@@ -250,3 +250,14 @@ func TestFrozenOrganizationCostsOneCallForEachObject(t *testing.T) {
 		t.Errorf("the rewrite has sent %d patches in %d batches, want at most 600 in 55", calls.items, calls.batches)
 	}
 }
+
+func TestFindingsOfTheFilterArePrintedOnce(t *testing.T) {
+	w := newWorld(t)
+	w.Call(w.Admin(), "contract.set", `{"type":"note","schema":{"properties":{"n":{}}}}`)
+	w.counters(w.Admin(), 1)
+
+	_, got := w.weir(w.Admin(), 0, "--jq", ".n = 1", "--filter", "data.first IS NULL AND data.second IS NULL")
+	if strings.Count(got, "warning:") != 2 || !strings.Contains(got, "data.second") {
+		t.Errorf("the rewrite printed %q, want each of two findings once", got)
+	}
+}

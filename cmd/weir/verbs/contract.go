@@ -46,7 +46,7 @@ func (v contractCheck) run(c *cobra.Command, runner op.Runner, call *op.Call) er
 		whole.Covers = page.Covers
 		whole.Denied += page.Denied
 		failed += len(page.Items)
-		whole.SetFindings(mergeFindings(optional.Or(whole.Findings, nil), optional.Or(page.Findings, nil)))
+		whole.SetFindings(MergeFindings(optional.Or(whole.Findings, nil), optional.Or(page.Findings, nil)))
 		if v.target.Output == output.Table {
 			whole.Items = whole.Items[:min(len(whole.Items), shownFailures)]
 		}
@@ -58,8 +58,8 @@ func (v contractCheck) run(c *cobra.Command, runner op.Runner, call *op.Call) er
 	}
 }
 
-// mergeFindings appends the new findings of a page, up to shownFailures for each code.
-func mergeFindings(all, more []op.GuardFinding) []op.GuardFinding {
+// MergeFindings appends the new findings of a page, up to shownFailures for each code.
+func MergeFindings(all, more []op.GuardFinding) []op.GuardFinding {
 	count := map[string]int{}
 	for _, x := range all {
 		count[x.Code]++

@@ -363,7 +363,7 @@ func allPages(ctx context.Context, runner op.Runner, call *op.Call) (*page, erro
 		}
 
 		whole.Warning = cmp.Or(p.Warning, whole.Warning)
-		whole.Findings = mergeFindings(whole.Findings, p.Findings)
+		whole.Findings = MergeFindings(whole.Findings, p.Findings)
 		denied, _ := strconv.ParseUint(string(canon.Peek(reply.Output, "denied")), 10, 64) // 0 if it is absent
 		whole.denied += denied
 
