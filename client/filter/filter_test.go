@@ -121,6 +121,15 @@ func TestValues(t *testing.T) {
 	s.expect(filter.New("id = ? AND ?", s.ids[3], either), 3)
 }
 
+func TestTimesRangesAndSteps(t *testing.T) {
+	s := store(t, `{"at":"2027-03-01 12:00:00+01"}`, `{"at":"2027-03-02"}`)
+	s.ids = append(s.ids, s.Object("item", fmt.Sprintf(`{"made by":%q}`, s.ids[0])))
+	at := time.Date(2027, 3, 1, 11, 0, 0, 0, time.UTC)
+
+	s.expect(filter.New("data.at BETWEEN time(?) AND time(?)", at, "2027-03-01 23:00"), 0)
+	s.expect(filter.New("?->data.at = time(?)", filter.Path("made by"), at), 2)
+}
+
 func TestMistakesAreRefused(t *testing.T) {
 	s := store(t)
 	for _, f := range []filter.Filter{

@@ -55,6 +55,15 @@ test("values", async () => {
     assert.deepEqual(page.items.map((item) => item.id), [ids[3]]);
 });
 
+test("times, ranges and steps", async () => {
+    const at = new Date("2027-03-01T11:00:00Z");
+    const { user, ids, expect } = await stored([{ at: "2027-03-01 12:00:00+01" }, { at: "2027-03-03" }]);
+    ids.push((await user.object.create({ type: "item", data: { "made by": ids[0] } })).id);
+
+    await expect(filter`data.at BETWEEN time(${at}) AND time(${"2027-03-02"})`, [0]);
+    await expect(filter`${dataPath("made by")}->data.at = time(${at})`, [2]);
+});
+
 test("mistakes throw", () => {
     for (const build of [
         () => filter`data.v = '${"a"}'`,

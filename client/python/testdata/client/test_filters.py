@@ -51,6 +51,15 @@ def test_values(alice):
     assert select(Filter.all_of(Filter("id = ?", ids[3]), Filter("data.v = ? OR data.v = ?", True, 0.1))) == [3]
 
 
+def test_times_ranges_and_steps(alice):
+    at = datetime.datetime(2027, 3, 1, 11, tzinfo=datetime.timezone.utc)
+    ids, select = stored(alice, [{"at": "2027-03-01 12:00:00+01"}, {"at": "2027-03-03"}])
+    assert select(Filter("data.at BETWEEN time(?) AND time(?)", at, datetime.date(2027, 3, 2))) == [0]
+
+    _, select = stored(alice, [{"made by": id} for id in ids])
+    assert select(Filter("?->data.at = time(?)", Filter.path("made by"), at)) == [0]
+
+
 def test_copies_stay_filters():
     filter = Filter("data.v = ?", "'?")
     for other in copy.deepcopy(filter), pickle.loads(pickle.dumps(filter)):

@@ -136,3 +136,17 @@ export async function mistakes(contact: Contact): Promise<void> {
     // @ts-expect-error: a filter has no place for undefined
     filter`data.mobile = ${contact.mobile}`;
 }
+
+type Music = {
+    track: { data: { length: number }; references: { "data.album": "album" } };
+    album: { data: { title: string }; references: { "data.artist": "artist" } };
+    artist: { data: { name: string }; references: {} };
+};
+
+export async function steps(): Promise<string | undefined> {
+    const query = { expand: "data.album -> data.artist", order: "data.album->data.title", strict: true } as const;
+    const target = (await typed<Music>(client).track.list(query)).included?.[""];
+    // @ts-expect-error: it can also be an album
+    target?.data.name;
+    return target?.type === "artist" ? target.data.name : target?.data.title;
+}
