@@ -1,15 +1,15 @@
 // A bar chart of the objects of a view, grouped by a field. A click on a bar filters by its group.
 import { button, h, note } from "../ui/dom.js";
-import { warningsOf } from "../ui/findings.js";
 import { field, select } from "../ui/form.js";
 import { empty, region } from "../ui/states.js";
 import { count, number, sentence } from "../ui/text.js";
 import { zoneName } from "../ui/zone.js";
 import { param, update } from "../url.js";
 import { isHidden, textOf } from "./cells.js";
+import { having, oneOf, within } from "./conditions.js";
 import { gapsOf } from "./counts.js";
 import { literalOf } from "./fields.js";
-import { callsTime, having, oneOf, pathsIn, within } from "./filter.js";
+import { callsTime, pathsIn } from "./filter.js";
 import { labelsOf } from "./groups.js";
 import { hasSum } from "./sums.js";
 
@@ -88,7 +88,7 @@ export function barChart(rows, counter, narrow, signal) {
         && note(`${rest} not shown. `, limit < maxBars && button("Show more", showMore, { class: "link" })),
       column.field.kind === "list" && note("An object counts for each item of its list."),
       hasHidden && note("A value that is hidden from you counts as no value."),
-      [...gapsOf(counted), ...warningsOf(counted)].map((text) => note(sentence(text))),
+      [...gapsOf(counted), ...counted.remarks ?? []].map((text) => note(sentence(text))),
     ];
   });
   const controls = h("div", { class: "controls" },

@@ -18,7 +18,6 @@ import { Rows } from "./rows.js";
 import { Selection } from "./selection.js";
 import { Types } from "./types.js";
 import { viewOfURL } from "./view.js";
-import { Warnings } from "./warnings.js";
 
 /**
  * @typedef {object} Position
@@ -33,7 +32,7 @@ export class Browser {
   #filters = new Filters(() => this.#apply());
   #filterField = this.#filters.text("Filter", "filter", "data.status = 'open'");
   #filterInput = /** @type {HTMLInputElement} */ (this.#filterField.querySelector("input"));
-  #warnings = new Warnings();
+  #mistake = h("p", { class: "message mistake", role: "alert" });
   #chips = h("span", { class: "chips" });
   #notice = h("div", { class: "region" });
   #chartSlot = h("div", { hidden: !param("group") });
@@ -51,7 +50,7 @@ export class Browser {
     this.screen = screen;
     /** @type {import("./view.js").DataView} */
     this.view = viewOfURL(() => this.rows.paths, () => this.refresh());
-    this.counter = counterOf(screen, this.view, this.#warnings);
+    this.counter = counterOf(screen, this.view, this.#mistake);
     this.rows = new Rows(screen, this.view, !!position);
     this.types = new Types(this.view, this.counter, screen.signal);
     this.totalLoader = new Loader(this.total, screen.signal);
@@ -75,7 +74,7 @@ export class Browser {
   /** Returns the elements below the heading. */
   elements() {
     const above = h("div", { class: "screen above" },
-      this.types.element, this.#filterBar(), this.#warnings.element, this.#toolbar(), this.#chartSlot, this.#notice);
+      this.types.element, this.#filterBar(), this.#mistake, this.#toolbar(), this.#chartSlot, this.#notice);
     return [holdStillBelow(above), this.list, this.selection?.bar];
   }
 
@@ -242,25 +241,27 @@ export class Browser {
   async #load(cursor, signal) {
     if (this.#lacksType) {
       this.#filterInput.setAttribute("aria-invalid", "false");
-      this.#warnings.clear();
+      fill(this.#mistake);
       fill(this.#notice);
       return { items: [], has_more: false, next_cursor: null };
     }
 
     try {
       const page = await this.rows.load(cursor, signal);
+      const warnings = page.warning || page.findings ? await import("./warnings.js") : undefined;
+      signal.throwIfAborted();
+
       const hidden = [...new Set(page.items.flatMap((o) => o.redacted ?? []))];
       this.#filterInput.setAttribute("aria-invalid", "false");
-      if (!cursor) this.#warnings.clear();
-      this.#warnings.addPage(page);
+      if (!cursor) fill(this.#mistake);
+      warnings?.addPage(this.#mistake, page);
       if (!cursor) fill(this.#notice, hidden.length > 0 && hiddenPaths(hidden));
       return page;
     } catch (error) {
       const { position, errors } = error instanceof Problem ? error.document : { position: 0, errors: [] };
       if (!position || errors?.[0].parameter !== "filter") throw error;
       this.#filterInput.setAttribute("aria-invalid", "true");
-      const place = h("code", {}, marked(param("filter"), [[position - 1, position]]));
-      this.#warnings.clear([place, h("span", {}, sentence(errors[0].detail))]);
+      fill(this.#mistake, h("code", {}, marked(param("filter"), [[position - 1, position]])), h("span", {}, sentence(errors[0].detail)));
       return { items: [], has_more: false, next_cursor: null };
     }
   }

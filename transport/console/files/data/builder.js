@@ -5,10 +5,11 @@ import { region } from "../ui/states.js";
 import { number } from "../ui/text.js";
 import { param } from "../url.js";
 import { pillClass } from "./cells.js";
+import { comparison, having, literalsIn, oneOf } from "./conditions.js";
 import { gapsOf, unfiltered } from "./counts.js";
 import { fieldInput } from "./editor.js";
 import { fieldOfValue, literalOf } from "./fields.js";
-import { comparison, conditionsOf, filterOf, having, literalsIn, oneOf, withCondition } from "./filter.js";
+import { conditionsOf, filterOf, withCondition } from "./filter.js";
 import { labelsOf } from "./groups.js";
 
 /** @typedef {import("./columns.js").DataColumn} DataColumn */

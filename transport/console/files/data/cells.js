@@ -8,7 +8,6 @@ import { isInstant } from "../ui/zone.js";
 import { href } from "../url.js";
 import { isReference, titleKey, valueOf } from "./columns.js";
 import { hiddenNames, kindOf, literalOf } from "./fields.js";
-import { having } from "./filter.js";
 
 /** @typedef {import("./columns.js").DataColumn} DataColumn */
 
@@ -221,10 +220,10 @@ export class Cells {
    * @param {unknown} value
    */
   #pill(column, value) {
-    const condition = this.#condition(column, value);
     const [text, style] = [h("bdi", {}, textOf(value)), pillClass(column, value)];
-    if (!condition) return h("span", { class: style }, text);
-    return button(text, (event) => this.#apply(condition, event), { class: style, title: `Show only ${column.label}: ${textOf(value)}` });
+    if (!canFilter(column, value)) return h("span", { class: style }, text);
+    const title = `Show only ${column.label}: ${textOf(value)}`;
+    return button(text, (event) => this.#apply(column, value, event), { class: style, title });
   }
 
   /**
@@ -233,29 +232,32 @@ export class Cells {
    * @param {unknown} value
    */
   #funnel(column, row, value) {
-    const condition = this.#condition(column, value);
     const shown = isInstant(value) ? day(String(value)) : this.#name(row, value) || "empty";
     const label = `Show only this ${isPrincipal(column) ? column.label : `${column.label}: ${shown}`}`;
-    return condition && button("", (event) => this.#apply(condition, event), { class: "funnel", "aria-label": label, title: label });
+    const attributes = { class: "funnel", "aria-label": label, title: label };
+    return canFilter(column, value) && button("", (event) => this.#apply(column, value, event), attributes);
   }
 
   /**
-   * Returns the condition for the rows with a value; empty if there is none.
+   * Adds the condition for the rows with a value.
    * @param {DataColumn} column
    * @param {unknown} value
-   */
-  #condition(column, value) {
-    if (column.key === titleKey || isObject(value) || Array.isArray(value) || (typeof value === "string" && value.length > maxText)) return "";
-    return having(column.key, value);
-  }
-
-  /**
-   * @param {string} condition
    * @param {MouseEvent} event with Alt, it excludes the value
    */
-  #apply(condition, event) {
+  async #apply(column, value, event) {
+    const condition = (await import("./conditions.js")).having(column.key, value);
     this.narrow(event.altKey ? `NOT ${condition}` : condition);
   }
+}
+
+/**
+ * Reports whether a condition can select the rows with a value.
+ * @param {DataColumn} column
+ * @param {unknown} value
+ */
+function canFilter(column, value) {
+  const isLong = typeof value === "string" && value.length > maxText;
+  return column.key !== titleKey && !isObject(value) && !Array.isArray(value) && !isLong;
 }
 
 /** @param {unknown} value */

@@ -4,7 +4,7 @@ import { literalOf } from "./fields.js";
 import { filterOf } from "./filter.js";
 import { callOptions } from "./view.js";
 
-/** @typedef {Output<"object.count">} Counted */
+/** @typedef {Output<"object.count"> & {remarks?: string[]}} Counted remarks are the warnings of its sums and groups */
 /** @typedef {(changes: Input, signal: AbortSignal) => Promise<Counted>} Counter counts a view; changes add to its input, or replace members */
 
 /**
@@ -40,17 +40,19 @@ export async function countObjects(screen, input, options) {
 /**
  * @param {View} screen
  * @param {import("./view.js").DataView} view
- * @param {import("./warnings.js").Warnings} warnings takes the findings of the view's filter
+ * @param {HTMLElement} mistakes shows the findings of the view's filter
  * @returns {Counter}
  */
-export const counterOf = (screen, view, warnings) => async (changes, signal) => {
+export const counterOf = (screen, view, mistakes) => async (changes, signal) => {
   const query = { ...view.query, ...changes };
   const counted = await countObjects(screen, countInput(query), { ...callOptions(view), signal });
+  if (!counted.warning && !counted.findings) return counted;
 
+  const { addCount, remarksOn } = await import("./warnings.js");
   const isOfView = ["type", "filter", "time_zone"].every((name) => query[name] === view.query[name]);
-  if (isOfView) warnings.addCount(counted);
+  if (isOfView) addCount(mistakes, counted);
 
-  return warnings.without(counted);
+  return { ...counted, remarks: remarksOn(mistakes, counted) };
 };
 
 /** The changes with which a counter ignores the filter and the search of its view. */

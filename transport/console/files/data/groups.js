@@ -6,8 +6,8 @@ import { shortID } from "../ui/text.js";
 import { param } from "../url.js";
 import { isPrincipal, textOf } from "./cells.js";
 import { isReference } from "./columns.js";
+import { oneOf } from "./conditions.js";
 import { literalOf } from "./fields.js";
-import { oneOf } from "./filter.js";
 import { callOptions } from "./view.js";
 
 /** The number of IDs in one filter, which is limited to 8 KiB. */

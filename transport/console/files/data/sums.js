@@ -1,6 +1,5 @@
 // The foot of the table, with the sums of its columns of numbers over all objects of the view.
 import { fill, h } from "../ui/dom.js";
-import { warningsOf } from "../ui/findings.js";
 import { messageOf } from "../ui/form.js";
 import { Loader } from "../ui/states.js";
 import { sentence } from "../ui/text.js";
@@ -112,4 +111,4 @@ export class Sums {
 const sumText = (sum, result) => (result.offers_omitted && textOf(sum) === "0" ? "–" : textOf(sum));
 
 /** @param {import("./counts.js").Counted} result */
-const remarksOn = (result) => [...gapsOf(result), ...warningsOf(result).map(sentence)];
+const remarksOn = (result) => [...gapsOf(result), ...(result.remarks ?? []).map(sentence)];
