@@ -116,11 +116,8 @@ func (s *joinedStores) load(ctx context.Context, typ string, n int, parents []ur
 
 // compare measures a question in both stores, after they have agreed on the answer.
 func (s *joinedStores) compare(ctx context.Context, p principal, q joinQuestion, d time.Duration, rounds int) {
-	c := p.connect(0)
-	defer c.Close()
-
 	var answer reply
-	report(q.label+", first run", "%.0f ms", timed(func() { answer = fatal.Must(c.callWhenLoaded(ctx, q.route)) }))
+	report(q.label+", first run", "%.0f ms", timed(func() { answer = fatal.Must(p.askWhenLoaded(ctx, 0, q.route)) }))
 
 	got := namesIn(answer)
 	want := firstColumn(fatal.Must(s.session.SQL(ctx, q.sql)))
@@ -129,7 +126,7 @@ func (s *joinedStores) compare(ctx context.Context, p principal, q joinQuestion,
 
 	var own, base sample.Sample
 	for range rounds {
-		own = append(own, c.repeat(ctx, q.route, d)...)
+		own = append(own, p.repeat(ctx, 0, q.route, d)...)
 		base = append(base, repeatSQL(ctx, s.session, q.sql, d)...)
 	}
 

@@ -110,16 +110,16 @@ func twoWords(name string, rank1, rank2 int) question {
 
 // ask returns the answer of a node to a question.
 func (s *ticketStore) ask(ctx context.Context, node int, q question) (reply, error) {
-	c := s.as(q.caller).connect(node)
-	defer c.Close()
-
-	return c.callWhenLoaded(ctx, s.route(q))
+	return s.as(q.caller).askWhenLoaded(ctx, node, s.route(q))
 }
 
-// callWhenLoaded repeats a query while the node loads its cache.
-func (c *conn) callWhenLoaded(ctx context.Context, route string) (reply, error) {
+// askWhenLoaded repeats a query while a node loads its cache.
+func (p principal) askWhenLoaded(ctx context.Context, node int, route string) (reply, error) {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
+
+	c := p.connect(node)
+	defer c.Close()
 
 	for {
 		answer, err := c.call(ctx, route, "")
@@ -159,14 +159,14 @@ func rowsOf(r reply) (rows []string) {
 
 // repeat sends a question to the measured node in a loop.
 func (s *ticketStore) repeat(ctx context.Context, q question, d time.Duration) sample.Sample {
-	c := s.as(q.caller).connect(s.measured)
-	defer c.Close()
-
-	return c.repeat(ctx, s.route(q), d)
+	return s.as(q.caller).repeat(ctx, s.measured, s.route(q), d)
 }
 
-// repeat sends a query in a loop, at least once, and returns the latencies.
-func (c *conn) repeat(ctx context.Context, route string, d time.Duration) (latencies sample.Sample) {
+// repeat sends a query to a node in a loop, at least once, and returns the latencies.
+func (p principal) repeat(ctx context.Context, node int, route string, d time.Duration) (latencies sample.Sample) {
+	c := p.connect(node)
+	defer c.Close()
+
 	for end := time.Now().Add(d); len(latencies) == 0 || time.Now().Before(end); {
 		latencies = append(latencies, timed(func() { fatal.Must(c.call(ctx, route, "")) }))
 	}

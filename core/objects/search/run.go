@@ -63,7 +63,7 @@ type Options struct {
 	Read func(ID) *Document
 	// Replaced, unless nil, has the objects whose rows do not count. The caller passes them to Add.
 	Replaced *IDSet
-	// HasOffers reports that offered objects are among those of Evaluate.
+	// HasOffers reports that Evaluate also gets offered objects.
 	HasOffers bool
 	// Yield, unless nil, is called about every 100 µs, and lets other calls compute.
 	Yield func()
