@@ -124,8 +124,8 @@ func (tx *Tx) NewID(prefix string) urn.ID {
 // MaxIDLead is the number of milliseconds by which ReserveID moves the IDs ahead of the time.
 const MaxIDLead = 200
 
-// ReserveID makes CreatedID report an ID that a node has chosen. NewID then returns higher ones, unless the ID is too far
-// ahead.
+// ReserveID makes CreatedID report an ID that a node has chosen. NewID then returns higher ones, unless the ID is too
+// far ahead.
 func (tx *Tx) ReserveID(id urn.ID) {
 	tx.reserved = append(tx.reserved, id)
 
