@@ -78,6 +78,16 @@ var keyOrders = []string{"", "created_at", "-created_at", "type", "-type"}
 
 // newQuery parses the parameters of a list, and runs its subqueries.
 func newQuery(v *op.View, in *ListInput) (*query, error) {
+	q, err := parseQuery(v, in)
+	if err != nil {
+		return nil, err
+	}
+
+	return q, q.Resolve(q.runSubquery)
+}
+
+// parseQuery is newQuery without running the subqueries.
+func parseQuery(v *op.View, in *ListInput) (*query, error) {
 	zone, f := in.zone(v)
 	if f != nil {
 		return nil, f
@@ -106,8 +116,8 @@ func newQuery(v *op.View, in *ListInput) (*query, error) {
 			return nil, f
 		}
 	}
-	err := q.Resolve(q.runSubquery)
-	return q, err
+
+	return q, nil
 }
 
 func objectID(id search.ID) urn.ID { return urn.FromBytes(urn.PrefixObject, id) }

@@ -74,7 +74,12 @@ func (s *stepReader) Value(step *search.Step, id search.ID) (_ search.Value, wor
 		}
 
 		if v, found := typ.finder.Find(id); found {
+			if s.log != nil {
+				s.log.NoteTarget(objectID(id), typ.name)
+			}
+
 			s.count(targetReads{typ: typ.name, publicIn: s.v.PublicIn})
+
 			return v, search.WorkPerFind
 		}
 	}

@@ -17,6 +17,17 @@ func (in *ListInput) within(typ string) *ListInput {
 	return &ListInput{Type: typ, OwnedOnly: in.OwnedOnly, Where: Where{ScopeID: in.ScopeID, EnvironmentID: in.EnvironmentID}}
 }
 
+// ofSubquery returns the list whose objects a subquery of the call reads.
+func (in *ListInput) ofSubquery(s *search.Subquery) *ListInput {
+	inner := in.within(s.Type)
+	if s.Owned {
+		inner.OwnedOnly = true
+		inner.ScopeID = ""
+	}
+
+	return inner
+}
+
 // withPublicIn returns the view for a part of a call that reads in another scope. It has public access only if the call has.
 func withPublicIn(v *op.View, scope urn.ID) *op.View {
 	if v.PublicIn == "" || v.PublicIn == scope {
@@ -30,11 +41,8 @@ func (q *query) runSubquery(s *search.Subquery) error {
 	if err := requireList(q.v); err != nil {
 		return err
 	}
-	in := q.in.within(s.Type)
-	if s.Owned {
-		in.OwnedOnly, in.ScopeID = true, ""
-	}
 
+	in := q.in.ofSubquery(s)
 	v := withPublicIn(q.v, in.ScopeID)
 	q.collected = append(q.collected, s.Size)
 	count, err := (&query{Query: s.Query, v: v, in: in, collected: q.collected}).collect(s.Collect)

@@ -17,6 +17,14 @@ type targetFinder struct {
 	newest *op.View
 	// list has the restrictions of the call.
 	list *ListInput
+	// log is nil unless the view has that service.
+	log TargetLog
+}
+
+// TargetLog is a service that a watch adds to its view, to learn which objects a list looks up by their IDs.
+type TargetLog interface {
+	// NoteTarget gets the type of a target; empty if the caller does not get it.
+	NoteTarget(id urn.ID, typ string)
 }
 
 // target is an object that the caller reads in a view, for the reasons of a decision.
@@ -28,6 +36,8 @@ type target struct {
 
 func newTargetFinder(v *op.View, list *ListInput) targetFinder {
 	f := targetFinder{v: v, byID: withPublicIn(v, op.AnyScope), list: list}
+	f.log, _ = v.Services[op.ServiceOf[TargetLog]()].(TargetLog)
+
 	if v.Continues && list.publicRead("").In != "" {
 		f.newest = v.WithPublicIn(op.AnyScope)
 		f.newest.View = v.Now
@@ -40,6 +50,14 @@ func newTargetFinder(v *op.View, list *ListInput) targetFinder {
 // find returns an object if object.get would find it.
 func (f *targetFinder) find(id urn.ID) (target, bool) {
 	t, ok := f.findIn(f.byID, id)
+	switch {
+	case f.log == nil:
+	case ok:
+		f.log.NoteTarget(id, t.Type)
+	default:
+		f.log.NoteTarget(id, "")
+	}
+
 	if !ok && f.newest != nil && !f.v.Decide("read", op.Read, op.Object(id)).Allowed {
 		return f.findIn(f.newest, id)
 	}

@@ -86,6 +86,16 @@ func setAnswer(o *Operation, handle func(v *View, in any) (any, error)) {
 // OfferOmitter is implemented by the input of a list or a count that can omit offers for every caller, as it does for an agent.
 type OfferOmitter interface{ OmitsOffers() bool }
 
+// HandlerView returns the view that the handler of a query gets for an input.
+func HandlerView(o *Operation, v *View, in any) (*View, error) {
+	v, err := withAllData(o, v, in)
+	if err != nil {
+		return nil, err
+	}
+
+	return viewFor(o, v, in), nil
+}
+
 // viewFor returns the view for the handler of a query or a feed: v itself, or a copy that omits offers.
 func viewFor(o *Operation, v *View, in any) *View {
 	omitter, ok := in.(OfferOmitter)

@@ -124,6 +124,19 @@ func LoadRedactions(v state.View) *Redactions {
 	return &Redactions{newRuleCache(v, count, true)}
 }
 
+// BoundTo returns the rules of a target, whatever their conditions are. d may be nil.
+func (d *Redactions) BoundTo(targetType, targetID string) (all []redaction.Rule) {
+	if d == nil {
+		return nil
+	}
+
+	for _, r := range d.book.rules(target{targetType, targetID}) {
+		all = append(all, redaction.Rule{ID: r.ID, Fields: r.Body.Hide})
+	}
+
+	return all
+}
+
 // OfOwner returns the rules that apply to the owner of an object of an organization, which may be empty. roles is as
 // for Denials.DeniesThrough.
 func (d *Redactions) OfOwner(r *Request, org urn.ID, roles func(scope urn.ID) []string) []redaction.Rule {
