@@ -95,6 +95,8 @@ type Web struct {
 	RequestTimeout, BodyTimeout, ClientTimeout time.Duration
 	// CallMemory limits the bodies, parsed content and replies of calls, in bytes; 0 means 512 MiB.
 	CallMemory int64
+	// MaxStreams limits the open streams of events and notifications; 0 means 1,000.
+	MaxStreams int
 	// OutboundAllow are the private networks that users may configure as destinations.
 	OutboundAllow []netip.Prefix
 	// IdleTimeout is how long a connection stays open without a request.

@@ -218,6 +218,7 @@ var ErrIncomplete = errors.New("the node is incomplete")
 func (n *Node) openGateway() error {
 	c, b := n.config, n.backend
 	level, scrubs, snapshots, members := newLogLevel(c.NodeID, c.LogLevel), newScrubs(b.cluster), newSnapshots(c.NodeID, b.cluster), newMemberActions(b.cluster, n.store.files)
+
 	services := c.People.services(oidc.New(n.outbound.clients, c.Log), n.outbound.clients, n.keys, n.federation)
 	op.Provide(services, session.Grace{Period: state.Time(c.People.RefreshGrace.Microseconds()), Keys: n.keys})
 	op.Provide[objects.Cache](services, n.store.search)
@@ -255,6 +256,7 @@ func (n *Node) openGateway() error {
 		Services:        services,
 		Meter:           n.limits.meter,
 		CallMemory:      c.CallMemory,
+		MaxStreams:      c.MaxStreams,
 		Members:         n.epochs.members,
 		Leader:          b.cluster,
 		LeadingTerm:     func() uint64 { return b.cluster.LeadingTerm() },

@@ -64,6 +64,13 @@ func Of(entry *chain.Entry) (*Event, bool) {
 	return newEvent(entry, name)
 }
 
+// WithoutType returns an audit entry that has no event in the form of one.
+func WithoutType(entry *chain.Entry) *Event {
+	e, _ := newEvent(entry, "") // the trail has only valid times
+
+	return e
+}
+
 func newEvent(entry *chain.Entry, name string) (*Event, bool) {
 	at, f := state.ParseLoggedTime(entry.Timestamp)
 	target := entry.TargetID

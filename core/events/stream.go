@@ -30,6 +30,8 @@ type StreamInput struct {
 	OutsideScope  bool `json:"outside_scope,omitempty" op:"query,schema=2" doc:"with scope_id or through: also send the events that the stream would have without each of them"`
 
 	AllData bool `json:"all_data,omitempty" op:"query,schema=5" doc:"also send the events about the objects of all owners from now on, without their actors and details; requires the permission data.read"`
+	// Lists is served by the package live.
+	Lists string `json:"lists,omitempty" op:"query,max=32768,schema=5" doc:"a JSON array with the parameters of up to 100 calls of object.list: send only the event lists.changed, when the first page of some of them may have changed; not with other parameters but cursor"`
 }
 
 // Stream sends the events that the caller may see as they happen.
@@ -69,6 +71,10 @@ var Stream = op.NewFeed[StreamInput, Event](Ops, op.Spec[StreamInput, op.Raw]{
 
 // Validate is Filter.Validate, except that OutsideScope lets a stream have both a scope and targets.
 func (in *StreamInput) Validate() *fault.Fault {
+	if in.Lists != "" && *in != (StreamInput{Lists: in.Lists, Cursor: in.Cursor}) {
+		return invalidParameter("lists", "selects the events by itself; omit the other parameters, or open a second stream")
+	}
+
 	if invalid := in.checkAllData(); invalid != nil {
 		return invalid
 	}
@@ -176,24 +182,35 @@ func (in *StreamInput) start(v *op.View, after op.Cursor) (p streamPosition, err
 	if in.Since != 0 { // also without a scope, since the filters can change when the stream resumes
 		p.opened = p.Sequence + 1
 	}
+
 	if after != "" {
-		text := string(after)
-		switch strings.Count(text, ".") {
-		case 1:
-			text += ".0"
-		case 3:
-			_, err = fmt.Sscanf(text, fullCursorFormat, &p.Incarnation, &p.Sequence, &p.number, &p.opened)
-			return p, err
-		}
-		_, err = fmt.Sscanf(text, cursorFormat+".%d", &p.Incarnation, &p.Sequence, &p.number)
+		err = p.parse(after)
 		return p, err
 	}
+
 	if in.Since != 0 {
 		if p.Sequence = audit.Before(v.Now, in.Since); p.Sequence <= audit.Pruned(v.Now) {
 			p.Sequence = 0 // pruned entries may be of that time, too
 		}
 	}
+
 	return p, nil
+}
+
+// Passed returns the last entry that a stream has read completely, given the position after one of its parts.
+func Passed(after op.Cursor) audit.Position {
+	var p streamPosition
+	_ = p.parse(after) // the stream has made it
+
+	return p.Position
+}
+
+// Advance returns the position of a stream that has no events up to an entry, given an earlier one, which may be empty.
+func Advance(after op.Cursor, to audit.Position) op.Cursor {
+	var p streamPosition
+	_ = p.parse(after)
+
+	return streamPosition{Position: to, opened: p.opened}.cursor()
 }
 
 // endsBefore reports whether the timestamp of an entry is after Until.
@@ -222,6 +239,22 @@ type streamPosition struct {
 
 // covers reports whether an event of the next entry was read already.
 func (p streamPosition) covers(e *Event) bool { return p.number > 0 && e.Number <= p.number }
+
+// parse sets the members that a cursor has.
+func (p *streamPosition) parse(cursor op.Cursor) (err error) {
+	text := string(cursor)
+	switch strings.Count(text, ".") {
+	case 1:
+		text += ".0"
+	case 3:
+		_, err = fmt.Sscanf(text, fullCursorFormat, &p.Incarnation, &p.Sequence, &p.number, &p.opened)
+		return err
+	}
+
+	_, err = fmt.Sscanf(text, cursorFormat+".%d", &p.Incarnation, &p.Sequence, &p.number)
+
+	return err
+}
 
 func (p streamPosition) cursor() op.Cursor {
 	if p.opened != 0 {

@@ -124,6 +124,8 @@ type Config struct {
 	Hold time.Duration
 	// CallMemory is the size of Gateway.Memory in bytes; 512 MiB if 0.
 	CallMemory int64
+	// MaxStreams is stream.Config.MaxFeeds.
+	MaxStreams int
 	// Meter counts the use of rate limits; the gateway creates one if it is nil.
 	Meter  *ratelimit.Meter
 	Logger *slog.Logger

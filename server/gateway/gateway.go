@@ -92,7 +92,7 @@ func New(c Config) *Gateway {
 	g.lease = newLease(c.Log, c.LeadingTerm)
 	g.proposer = &proposer{log: c.Log}
 	g.internal = &internalRunner{catalog: c.Catalog, available: available, proposer: g.proposer}
-	g.traces = newTraceWriter(c.Catalog, g.internal, g.states, c.Hold, c.Logger)
+	g.traces = newTraceWriter(&c, g.internal, g.states)
 	g.reads = newReadLog(readLogConfig{system: g.internal, states: g.states, random: g.sealer.Random, clock: c.Clock, delay: c.ReadDelay, logger: c.Logger})
 	g.authenticator = &authenticator{catalog: c.Catalog, log: c.Log, states: g.states, traces: g.traces}
 	g.limiter = &rateLimiter{catalog: c.Catalog, meter: c.Meter, clock: c.Clock, states: g.states}
@@ -117,8 +117,13 @@ func New(c Config) *Gateway {
 		catalog: c.Catalog, engine: c.Engine, index: c.AuditIndex, keys: c.Keys, environment: environment, traces: g.traces, reads: g.reads,
 		download: g.openDownload,
 	}
+
 	store := stream.Store{Newest: g.states.newest, Confirm: c.Log.Confirm, Published: g.Published, WaitChange: g.WaitChange}
-	g.streams = stream.NewMonitor(stream.Config{Store: store, Trail: g.traces, AuditIndex: c.AuditIndex, Sealer: environment, Services: services})
+	store.Compute = g.computeForStream
+	g.streams = stream.NewMonitor(stream.Config{
+		Store: store, Trail: g.traces, AuditIndex: c.AuditIndex, Sealer: environment, Services: services,
+		MaxFeeds: c.MaxStreams,
+	})
 	g.LongPolls = stream.NewLongPolls(store, g.authenticator.callerIn)
 	g.transfers = transfer.New(transfer.Config{
 		Chunks: c.Chunks, Streams: g.streams, System: g.internal, Look: g.Look, Confirm: c.Log.Confirm,

@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/internal/memory"
 	"github.com/weir-store/weir/server/stream"
 )
 
@@ -70,6 +71,27 @@ func (g *Gateway) streamRequest(s *openState, q *query) (stream.Request, error) 
 	return stream.Request{
 		Call: q.call, Operation: q.operation, Input: q.in, Caller: q.caller, Claim: claim, Principal: limitedAs(&q.caller), Tenant: tenant,
 	}, err
+}
+
+// computeForStream implements stream.Store.Compute.
+func (g *Gateway) computeForStream(ctx context.Context, r *stream.Request, fn func(s op.View) error) error {
+	call := *r.Call
+
+	var lease memory.Lease
+	lease.Open(g.Memory)
+	lease.Attach(&call)
+	lease.Repeatable = true // so a query fails if there is no room
+	defer lease.Close()
+
+	return withoutEngineError(g.states.read(ctx, func(s *openState) error {
+		turn := s.compute(ctx, &call, &r.Caller)
+		defer turn.end()
+
+		v := s.viewFor(op.Caller{}, op.Trace{})
+		v.Context = turn
+
+		return fn(v)
+	}))
 }
 
 // openAnswer runs the handler of a stream of bytes. It opens the stream once its audit record is committed, and returns both.

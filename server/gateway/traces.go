@@ -28,8 +28,6 @@ const (
 	traceDelay = 250 * time.Millisecond
 	// maxTraces is how many different denials are kept with their target while the log accepts none. As many more are kept without it.
 	maxTraces = 512
-	// maxStreamEnds is how many ends of streams are kept before they share entries, too.
-	maxStreamEnds = 2 * stream.MaxFeeds
 	// tracePause is the pause before denials are sent again, and how long a gateway that
 	// closes waits for the log.
 	tracePause = 2 * time.Second
@@ -45,6 +43,8 @@ type traceWriter struct {
 	ctx     context.Context
 	cancel  context.CancelFunc
 	ended   sync.WaitGroup
+	// maxStreamEnds is how many ends of streams are kept before they share entries, too.
+	maxStreamEnds int
 
 	mu      sync.Mutex // guards the fields below
 	waiting []audit.Trace
@@ -61,10 +61,13 @@ type denial struct {
 	public                      op.Public
 }
 
-func newTraceWriter(catalog *op.Catalog, system op.Runner, states *stateReader, hold time.Duration, logger *slog.Logger) *traceWriter {
-	t := &traceWriter{catalog: catalog, system: system, states: states, logger: logger, at: map[denial]int{}, wake: make(chan struct{}, 1)}
+func newTraceWriter(c *Config, system op.Runner, states *stateReader) *traceWriter {
+	t := &traceWriter{
+		catalog: c.Catalog, system: system, states: states, logger: c.Logger,
+		maxStreamEnds: 2 * max(c.MaxStreams, stream.MaxFeeds), at: map[denial]int{}, wake: make(chan struct{}, 1),
+	}
 	t.ctx, t.cancel = context.WithCancel(context.Background())
-	t.ended.Go(func() { t.run(hold + traceDelay) })
+	t.ended.Go(func() { t.run(c.Hold + traceDelay) })
 	return t
 }
 
@@ -146,8 +149,9 @@ func (t *traceWriter) Add(caller op.Caller, call *op.Call, r op.Record) {
 func (t *traceWriter) keep(trace audit.Trace) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+
 	k := denial{trace.ActorID, trace.ImpersonatorID, trace.TargetID, trace.OnBehalfOf(), trace.Action, trace.Operation, trace.Public}
-	if len(trace.Facts) > 0 && trace.Facts[0].Name == stream.Fact && len(t.waiting) < maxStreamEnds {
+	if len(trace.Facts) > 0 && trace.Facts[0].Name == stream.Fact && len(t.waiting) < t.maxStreamEnds {
 		t.waiting = append(t.waiting, trace) // each has its own number of items
 		return
 	}

@@ -4,12 +4,15 @@ import (
 	"context"
 	"io"
 	"slices"
+	"time"
 
 	"github.com/weir-store/weir/core/audit"
+	"github.com/weir-store/weir/core/events/live"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/sleep"
 )
 
 // A feed sends its position after this many rows without a message, and with one of this many
@@ -17,6 +20,12 @@ import (
 const (
 	rowsPerPosition       = 10_000
 	heartbeatsPerPosition = 4
+)
+
+// A feed that runs queries rests for a multiple of the time of each read, so that a burst is judged in few parts.
+const (
+	restPerRead = 4
+	maxRest     = time.Second
 )
 
 // Cursors protects the positions of one feed on their way to the client and back.
@@ -41,12 +50,18 @@ type feed struct {
 	items               uint64
 	// last is the cursor after the last part.
 	last op.Cursor
+
+	// follower is nil for a feed that reads after each revision. While wakeup is set, it belongs to the sleepers.
+	follower live.Follower
+	wakeup   <-chan struct{}
+	// restsUntil is the earliest time of the next read.
+	restsUntil time.Time
 }
 
 // OpenFeed reads the first part of a feed from the state that has authorized it. The first message is the position, so that a
 // client can resume even if it has received no item.
 func (m *Monitor) OpenFeed(ctx context.Context, r Request, s op.View, cursors Cursors) (opened op.FeedReader, err error) {
-	st := &Stream{Request: r, limit: feeds}
+	st := &Stream{Request: r, limit: m.feeds}
 	if err := m.add(st); err != nil {
 		return nil, err
 	}
@@ -55,7 +70,8 @@ func (m *Monitor) OpenFeed(ctx context.Context, r Request, s op.View, cursors Cu
 			st.Release()
 		}
 	}()
-	f := &feed{Stream: st, cursors: cursors, heartbeat: m.heartbeats.next()}
+
+	f := &feed{Stream: st, cursors: cursors, heartbeat: m.heartbeats.next(), follower: live.Follow(r.Input)}
 	v := s
 	v.Caller, v.Trace = st.Caller, st.Call.Trace
 	if bad := audit.CheckParentTrace(&v, v.Trace.ParentID); bad != nil {
@@ -69,12 +85,23 @@ func (m *Monitor) OpenFeed(ctx context.Context, r Request, s op.View, cursors Cu
 		}
 		f.part.Next = op.Cursor(position)
 	}
-	if err := f.read(s); err != nil {
+
+	if live.RunsQueries(r.Input) {
+		err = m.config.Store.Compute(ctx, &st.Request, f.read)
+	} else {
+		err = f.read(s)
+	}
+
+	if err != nil {
 		return nil, err
 	}
+
 	if err := m.config.Trail.Commit(ctx, st.Caller, st.Call, st.Operation, []op.Record{f.startRecord()}); err != nil {
 		return nil, err
 	}
+
+	f.sleep()
+
 	return f, nil
 }
 
@@ -94,12 +121,9 @@ func (f *feed) Next(ctx context.Context) ([]op.Message, error) {
 		if f.part.Last {
 			return nil, io.EOF
 		}
-		round := f.monitor.rounds.next()
-		if f.behind() {
-			f.monitor.requestRound()
-		}
+
 		select {
-		case <-round:
+		case <-f.nextRound():
 			if err := f.catchUp(ctx); err != nil {
 				f.end(err)
 			}
@@ -112,7 +136,49 @@ func (f *feed) Next(ctx context.Context) ([]op.Message, error) {
 			return nil, ctx.Err()
 		}
 	}
+
 	return nil, context.Cause(f.ended)
+}
+
+// nextRound returns a channel that is closed after the read round at which the feed must look for a part.
+func (f *feed) nextRound() <-chan struct{} {
+	if f.wakeup != nil && f.heartbeats < heartbeatsPerPosition {
+		return f.wakeup
+	}
+
+	round := f.monitor.rounds.next()
+	if f.behind() {
+		f.monitor.requestRound()
+	}
+
+	return round
+}
+
+// sleep leaves it to the monitor to pass the changes that do not concern the feed, if it has a follower for that.
+func (f *feed) sleep() {
+	if f.follower == nil {
+		return
+	}
+
+	f.wakeup = f.monitor.sleepers.add(f.follower)
+	if f.behind() { // the round for that revision can be over
+		f.monitor.requestRound()
+	}
+}
+
+// wake takes the follower back.
+func (f *feed) wake() {
+	if f.wakeup == nil {
+		return
+	}
+
+	select {
+	case <-f.wakeup:
+	default:
+		f.monitor.sleepers.wake(func(x *sleeper) bool { return x.wakeup == f.wakeup })
+	}
+
+	f.wakeup = nil
 }
 
 // take returns the waiting messages and counts their items.
@@ -133,10 +199,36 @@ func (f *feed) behind() bool {
 
 // catchUp reads the next part from the newest state.
 func (f *feed) catchUp(ctx context.Context) error {
-	if !f.behind() {
-		return nil
+	f.wake()
+
+	var err error
+	store := &f.monitor.config.Store
+	switch {
+	case !f.behind():
+	case live.RunsQueries(f.Input):
+		sleep.For(ctx, time.Until(f.restsUntil))
+		began := time.Now()
+		err = store.Compute(ctx, &f.Request, f.read)
+		f.restsUntil = time.Now().Add(min(restPerRead*time.Since(began), maxRest))
+	default:
+		err = store.Newest(ctx, f.read)
 	}
-	return f.monitor.config.Store.Newest(ctx, f.read)
+
+	if err == nil {
+		f.sleep()
+	}
+
+	return err
+}
+
+// readPart runs the handler of the feed.
+func (f *feed) readPart(v op.View) (op.Part, error) {
+	f.monitor.config.complete(&v)
+	if f.follower != nil {
+		return f.follower.Read(&v, f.part.Next)
+	}
+
+	return f.Operation.Feed.Read(&v, f.Input, f.part.Next)
 }
 
 // read reads the next part. Credentials, permissions and items come from one state, so no
@@ -147,12 +239,12 @@ func (f *feed) read(s op.View) (err error) {
 	if err != nil {
 		return err
 	}
-	node := &f.monitor.config
-	v.AuditIndex, v.Sealer, v.Services = node.AuditIndex, node.Sealer, node.Services
-	part, err := f.Operation.Feed.Read(&v, f.Input, f.part.Next)
+
+	part, err := f.readPart(v)
 	if err != nil {
 		return err
 	}
+
 	f.skipped += part.Scanned
 	if len(part.Messages) > 0 {
 		f.skipped = 0
@@ -190,6 +282,8 @@ func (f *feed) Finished() (op.Cursor, bool) {
 
 // Close implements op.FeedReader.
 func (f *feed) Close() error {
+	f.wake()
+
 	if f.monitor.remove(f.Stream) {
 		r := f.EndRecord(f.startRecord())
 		r.Metadata = append(r.Metadata, fault.Member{Name: "items", Value: f.items})

@@ -213,6 +213,25 @@ func TestFeedLimits(t *testing.T) {
 	})
 }
 
+func TestLimitOfFeedsIsASetting(t *testing.T) {
+	withStreams(t, func(t *testing.T, s *streamStore) {
+		for _, c := range []struct {
+			ofNode, want int
+			refusal      string
+		}{{3, 3, "this node has 3 open streams"}, {1500, 30, "a principal can have 30 open streams"}} {
+			s.Configure(func(config *gateway.Config) { config.MaxStreams = c.ofNode })
+			for range c.want {
+				f := s.open(s.Admin())
+				t.Cleanup(func() { s.ok(nil, f.Close()) })
+			}
+
+			if _, err := s.try(s.Admin()); !fault.Is(err, fault.RateLimited) || !strings.Contains(err.Error(), c.refusal) {
+				t.Errorf("a further feed on a node for %d: got %v, want %q", c.ofNode, err, c.refusal)
+			}
+		}
+	})
+}
+
 // Idle feeds get heartbeats and positions, share their read rounds, and write nothing.
 func TestIdleFeeds(t *testing.T) {
 	withStreams(t, func(t *testing.T, s *streamStore) {

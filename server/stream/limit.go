@@ -17,10 +17,13 @@ type Limit struct {
 	PerPrincipal, PerTenant, OfNode int
 }
 
-// MaxFeeds is the number of feeds that a node keeps open.
+// MaxFeeds is the number of feeds that a node keeps open by default.
 const MaxFeeds = 1000
 
-var feeds = &Limit{Noun: "open streams", PerPrincipal: 20, PerTenant: 100, OfNode: MaxFeeds}
+// feedLimit returns the limit of a node that keeps some feeds open. The shares of its callers grow with that number.
+func feedLimit(ofNode int) *Limit {
+	return &Limit{Noun: "open streams", PerPrincipal: max(ofNode/50, 20), PerTenant: max(ofNode/10, 100), OfNode: ofNode}
+}
 
 // holder is a principal, a tenant, or without either the node.
 type holder struct {

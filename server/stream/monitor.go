@@ -1,12 +1,15 @@
 package stream
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
 	"sync"
 	"time"
 
+	"github.com/weir-store/weir/core/audit"
+	"github.com/weir-store/weir/core/events/live"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -40,16 +43,29 @@ type Config struct {
 	AuditIndex op.AuditIndex
 	Sealer     op.Sealer
 	Services   op.Services
+	// MaxFeeds is the number of feeds that the node keeps open; 0 for the constant.
+	MaxFeeds int
+}
+
+// complete adds the services of the node to a view.
+func (c *Config) complete(v *op.View) {
+	v.AuditIndex = c.AuditIndex
+	v.Sealer = c.Sealer
+	v.Services = c.Services
 }
 
 // Monitor has the timers and runs the read rounds for all open streams of a node, and
 // ends those whose caller lost access. It sleeps while no stream is open.
 type Monitor struct {
 	config Config
+	feeds  *Limit
+	// sleepers are the feeds that a round wakes only if a change concerns them.
+	sleepers sleepers
 	// rounds wakes feeds after a read round that began while they waited.
 	rounds, heartbeats *broadcast
 	requested, added   chan struct{}
 	checked            validity
+	checkedTrail       audit.Position
 	lastRound          time.Time
 	stop               context.CancelFunc
 	running            sync.WaitGroup
@@ -66,7 +82,9 @@ func NewMonitor(c Config) *Monitor {
 	m := &Monitor{
 		config: c, rounds: newBroadcast(), heartbeats: newBroadcast(), stop: stop,
 		requested: make(chan struct{}, 1), added: make(chan struct{}, 1), streams: map[*Stream]struct{}{}, counts: streamCounts{},
+		feeds: feedLimit(cmp.Or(c.MaxFeeds, MaxFeeds)),
 	}
+
 	m.running.Go(func() {
 		for sleep.Until(ctx, m.added) {
 			m.run(ctx)
@@ -143,7 +161,7 @@ func (m *Monitor) count() int {
 func (m *Monitor) hasFeeds() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return m.counts[holder{limit: feeds}] > 0
+	return m.counts[holder{limit: m.feeds}] > 0
 }
 
 // all returns the open streams.
@@ -181,6 +199,7 @@ func (m *Monitor) run(ctx context.Context) {
 	defer ticker.Stop()
 	transfers := time.NewTicker(transferInterval)
 	defer transfers.Stop()
+
 	for checks := 0; ctx.Err() == nil && m.count() > 0; {
 		select {
 		case <-m.requested:
@@ -188,9 +207,10 @@ func (m *Monitor) run(ctx context.Context) {
 				round := m.rounds.detach()
 				if m.confirm(ctx) {
 					close(round)
+					m.dispatch(ctx)
 				}
 			}
-			sleep.For(ctx, roundPause+time.Duration(m.count())*roundPausePerStream)
+			sleep.For(ctx, roundPause+time.Duration(m.count()-m.sleepers.count())*roundPausePerStream)
 		case <-transfers.C:
 			m.checkTransfers(ctx)
 		case <-ticker.C:
@@ -231,11 +251,21 @@ func (m *Monitor) check(s op.View) error {
 	if m.checked.covers(s) { // a new stream changes the revision by its audit record
 		return nil
 	}
+
 	later := s
 	later.Time += state.Time(checkAhead.Microseconds())
 	later.At = later.Time
+
+	previous := m.checked.revision
+	keepsFeeds := live.KeepsStreams(s.Now, m.checkedTrail)
 	m.checked = validity{s.Revision(), later.Time}
+	m.checkedTrail = audit.End(s.Now)
+
 	for _, st := range m.all() {
+		if keepsFeeds && st.Operation.Feed != nil && st.checked.revision == previous {
+			st.checked.revision = s.Revision()
+		}
+
 		if !st.checked.covers(s) {
 			st.checked = validity{}
 			if err := checkAccess(st, s); err != nil {
@@ -244,8 +274,10 @@ func (m *Monitor) check(s op.View) error {
 				st.checked = validity{s.Revision(), later.Time}
 			}
 		}
+
 		m.checked.until = min(m.checked.until, st.checked.until)
 	}
+
 	return nil
 }
 

@@ -18,6 +18,8 @@ import (
 type Store struct {
 	// Newest calls fn with the newest published state, confirmed or not. The view has no caller.
 	Newest func(ctx context.Context, fn func(s op.View) error) error
+	// Compute is Newest for the queries of a request. They take turns on the cores, and their memory is counted.
+	Compute func(ctx context.Context, r *Request, fn func(s op.View) error) error
 	// Confirm runs a read round.
 	Confirm func(ctx context.Context) error
 	// Published returns the newest published revision.

@@ -50,6 +50,7 @@ func measurements() []measurement {
 		{"shop", shop, "the changes a second of one object, and a sale during which the leader is killed"},
 		{"sustained", sustained, "the CPU time and the disk space of 1,000,000 creates, plain and sealed, relative to WEIR_BEFORE if it is set"},
 		{"usage", usage, "recording usage events, and reading a month of hours"},
+		{"watches", watches, "the CPU time and the queries that a write costs a node with 1,000 watches"},
 		{"webhooks", webhooks, "the delay and the rate of deliveries, and their effect on creates"},
 	}
 }

@@ -78,6 +78,7 @@ func configure(s *setting.Server, logs io.Writer) (server.Config, error) {
 		Report:       server.Report{OpsListen: s.OpsListen, ProfileListen: s.ProfileListen, TraceEndpoint: s.TraceEndpoint},
 		Web: server.Web{
 			CallMemory: cmp.Or(s.CallMemory, min(gctuner.MemoryLimit()/4, maxDefaultCallMemory)),
+			MaxStreams: s.MaxStreams,
 
 			Origins: middleware.Origins{Allowed: s.Origins, Credentials: s.Credentials}, Proxies: s.Proxies, StrictTransport: middleware.StrictTransport{HostOnly: !s.HSTSSubdomains},
 			RequestTimeout: s.RequestTimeout, BodyTimeout: s.BodyTimeout, ClientTimeout: s.ClientTimeout, IdleTimeout: s.IdleTimeout, OutboundAllow: s.OutboundAllow,

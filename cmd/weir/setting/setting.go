@@ -94,6 +94,8 @@ type Limits struct {
 	SearchMemory int64
 	// CallMemory is 0 for a quarter of the memory limit, but at most 2 GiB.
 	CallMemory int64
+	// MaxStreams is the number of open streams of events and notifications.
+	MaxStreams int
 	// LogStore is the format of the Raft log; LogBytes and LogEntries limit its size.
 	LogStore             raftlog.Kind
 	LogBytes, LogEntries int64
@@ -388,6 +390,12 @@ var general = []*Setting{
 		set: field(callMemory, func(s *Server) *int64 { return &s.CallMemory }),
 		Doc: "The memory for the bodies, parsed content and responses of calls, at least 16MiB. " +
 			"0 is the default of search-memory, but at most 2 GiB.",
+	},
+	{
+		Name: "max-streams", Value: "N", Default: "1000",
+		set: field(streamCount, func(s *Server) *int { return &s.MaxStreams }),
+		Doc: "The number of streams of events and notifications that the node keeps open. A principal can have a " +
+			"fiftieth of them, but at least 20.",
 	},
 	{
 		Name: "log-bytes", Value: "SIZE", Default: "256MiB", set: field(size, func(s *Server) *int64 { return &s.LogBytes }),

@@ -180,6 +180,18 @@ func expect(text string) (int, *failure.UsageError) {
 	return n, nil
 }
 
+// maxStreams limits the setting max-streams. Each stream is a connection.
+const maxStreams = 100_000
+
+func streamCount(text string) (int, *failure.UsageError) {
+	n, err := strconv.Atoi(text)
+	if err != nil || n < 1 || n > maxStreams {
+		return 0, wrong("is not a number from 1 to "+strconv.Itoa(maxStreams), "write only digits, such as 5000")
+	}
+
+	return n, nil
+}
+
 func nodeID(text string) (string, *failure.UsageError) {
 	if trust.CheckNode(text) != nil {
 		return "", wrong("is not a valid node name", "use 1 to 63 of A-Z a-z 0-9 . _ -, with a letter or digit at both ends")

@@ -25,6 +25,7 @@ settings: {}
 #  log-level: warn
 #  keyring-wrap: transit:https://bao.example.org:8200/transit/weir
 #  scrub-rate: 64MiB
+#  max-streams: "5000" # for the watches of browsers and other clients, on each node
 #  ops-listen: 0.0.0.0:8424 # serves /metrics on a separate port of the pods that no service exposes
 
 # The volume of each node. Kubernetes does not allow an upgrade to change these values.
