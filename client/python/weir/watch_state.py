@@ -62,10 +62,14 @@ class WatchState:
         target = event["target_type"]
         if not event["type"].startswith("object.") or not self.query.get("type") or target.startswith("weir."):
             return True
+        if has_steps(self.query):  # a step can lead to any type
+            return True
         if event["target_id"][4:] in self.query.get("through", ""):  # the prefix of an ID is optional
             return True
         # A type is looked for as text, so that the client needs no parser. In backquotes, it can have escapes.
-        named = _composed(f"{self.query['type']} {self.query.get('referrers', '')} {subqueries(self.query)}")
+        order = str(self.query.get("order", ""))
+        counted = order if "referrers" in order.lower() else ""
+        named = _composed(f"{self.query['type']} {self.query.get('referrers', '')} {counted} {subqueries(self.query)}")
         if _composed(target) in named or "`" in named and re.search(r"[`\\]", target):
             return True
         if not self.query.get("expand"):
@@ -125,6 +129,11 @@ def subqueries(query: Mapping[str, Any]) -> str:
     """Return the filter of a query from its first subquery on."""
     found = re.search(r"\(\s*select\b.*", str(query.get("filter", "")), re.IGNORECASE | re.DOTALL)
     return found[0] if found else ""
+
+
+def has_steps(query: Mapping[str, Any]) -> bool:
+    """Report whether the filter or the order of a query can step through a reference."""
+    return "->" in f"{query.get('filter', '')} {query.get('order', '')}"
 
 
 def log_error(error: Exception) -> None:

@@ -1,26 +1,35 @@
-"""The streams that tell watches when to list again. Watches of the same caller, scope and targets share one."""
+"""The streams that tell watches when to list again. Watches of the same caller, scope and targets share them."""
 
 from __future__ import annotations
 
-import contextlib
 import copy
+import json
 import os
 import re
 import threading
-from typing import Any, Callable, Dict, Mapping, NamedTuple, Optional, Set
+import time
+import urllib.parse
+from typing import Any, Callable, Collection, Dict, List, Mapping, NamedTuple, Optional, Tuple
 
 from . import schema
-from .errors import Gap
+from .errors import Gap, Problem
 from .pool import Pool
 from .request import jitter
 from .runtime import Base
 from .stream import Stream
-from .watch_state import subqueries
+from .values import instant, text
+from .watch_state import has_steps, subqueries
 
-#: Gets an event, or None if events may be missing. It runs in the thread of the stream, and must not wait.
+#: Gets an event, or None if the watch must list in any case. It runs in the thread of the stream, and must not wait.
 Listener = Callable[[Optional[schema.Event]], None]
 
 MIN_PAUSE, MAX_PAUSE = 1.0, 30.0
+#: How long a stream waits for the watches that are created together, since each further one opens it again.
+GATHER_SECONDS = 0.1
+#: The limits of the parameter lists: its entries, and its length in a URL, of which proxies accept 8 kB.
+MAX_LISTS, MAX_LISTS_LENGTH = 100, 7000
+#: The number of streams with lists for one key. The watches that do not fit into them share a further one.
+LIST_STREAMS = 17
 
 
 class Key(NamedTuple):
@@ -41,17 +50,26 @@ class Key(NamedTuple):
 
 
 class WatchStream:
-    """Follows the events of a scope in its own thread. While it has no connection, its watches poll."""
+    """Makes some watches list again, from its own thread. While it has no connection, they poll.
 
-    def __init__(self, key: Key, client: Base):
+    The store reports which of their lists have changed. If it cannot, they judge the events of their scope.
+    """
+
+    def __init__(self, key: Key, number: int, client: Base):
         self.key = key
+        self._number = number
         #: Whether events arrive.
         self.live = False
         #: Whether the first attempt to connect has ended.
         self.settled = not key.token or bool(key.at)
         self._client = copy.copy(client)
         self._client.wait_for_limits = False
-        self._listeners: Set[Listener] = set()
+        #: The query of each listener, in JSON.
+        self._listeners: Dict[Listener, str] = {}
+        #: The lists of the current stream; None if it has events.
+        self._lists: Optional[List[str]] = None
+        #: Whether the store has refused the lists, as earlier releases do.
+        self._refused = False
         #: Whether a watch depends on objects outside the scope. A branch shows live objects too.
         self._wide = bool(key.branch)
         self._stream: Optional[Stream[schema.Event]] = None
@@ -61,25 +79,33 @@ class WatchStream:
     def join(client: Base, query: Mapping[str, Any], listener: Listener) -> WatchStream:
         """Add a listener to the stream for a query."""
         key = key_of(client, query)
+        listed = json.dumps({name: text(instant(value)) for name, value in query.items()}, separators=(",", ":"))
         with _shared.lock:
-            stream = _shared.streams.get(key)
+            number = 0 if _fits([listed]) else LIST_STREAMS
+            while (key, number) in _shared.streams and not _shared.streams[key, number]._has_room(listed):
+                number += 1
+            stream = _shared.streams.get((key, number))
             if stream is None:
-                stream = WatchStream(key, client)
+                stream = WatchStream(key, number, client)
                 if not stream.settled:
                     threading.Thread(target=stream._run, name="weir-watch-stream", daemon=True).start()
-                _shared.streams[key] = stream
-            stream._listeners.add(listener)
-            if (key.scope or key.through) and not stream._wide and _looks_outside(query):
-                stream._wide = True
+                _shared.streams[key, number] = stream
+            stream._listeners[listener] = listed
+            widens = bool(key.scope or key.through) and not stream._wide and _looks_outside(query)
+            stream._wide = stream._wide or widens
+            if widens if stream._lists is None else listed not in stream._lists:
                 stream._interrupt()
             return stream
+
+    def _has_room(self, listed: str) -> bool:
+        return self._number == LIST_STREAMS or _fits({listed, *self._listeners.values()})
 
     def leave(self, listener: Listener) -> None:
         """Remove a listener. The stream ends with the last one."""
         with _shared.lock:
-            self._listeners.discard(listener)
-            if not self._listeners and _shared.streams.get(self.key) is self:
-                del _shared.streams[self.key]
+            self._listeners.pop(listener, None)
+            if not self._listeners and _shared.streams.get((self.key, self._number)) is self:
+                del _shared.streams[self.key, self._number]
                 self._interrupt()
 
     def _interrupt(self) -> None:
@@ -90,13 +116,18 @@ class WatchStream:
     def _run(self) -> None:
         pause = MIN_PAUSE
         while True:
+            time.sleep(GATHER_SECONDS)
             # The watches report a cause that also concerns their lists. Others, such as a key without event.stream, only make them poll.
-            with contextlib.suppress(Exception):
+            try:
                 stream = self._next_stream()
                 if stream is None:
                     return
                 with stream:
                     self._follow(stream)
+            except Exception as error:
+                self._refused = self._lists is not None and isinstance(error, Problem) and error.status in (400, 403, 404, 414, 422, 431)
+                if self._refused:
+                    continue
             if self._interrupted.is_set():
                 continue
             pause = MIN_PAUSE if self.live else min(2 * pause, MAX_PAUSE)
@@ -110,8 +141,13 @@ class WatchStream:
             self._interrupted.clear()
             if not self._listeners:
                 return None
-            query = {"type": "object.*,projection.*", "scope_id": self.key.scope, "access_changes": True, "outside_scope": self._wide or None}
-            query["through"] = self.key.through
+            if self._number < LIST_STREAMS and not self._refused:
+                self._lists = list(dict.fromkeys(self._listeners.values()))
+                query: Dict[str, Any] = {"lists": f"[{','.join(self._lists)}]"}
+            else:
+                self._lists = None
+                query = {"type": "object.*,projection.*", "scope_id": self.key.scope, "access_changes": True, "outside_scope": self._wide or None}
+                query["through"] = self.key.through
             self._stream = Stream(self._client._request("GET", "/v1/events/stream", query), decimals=False)
             return self._stream
 
@@ -131,9 +167,18 @@ class WatchStream:
 
     def _notify(self, event: Optional[schema.Event]) -> None:
         with _shared.lock:
-            listeners = list(self._listeners)
+            listeners = dict(self._listeners)
+        if event is not None and self._lists is not None:
+            data: Any = event["data"]
+            changed = {self._lists[i] for i in data["lists"]}
+            listeners = {listener: listed for listener, listed in listeners.items() if listed in changed}
+            event = None
         for listener in listeners:
             listener(event)
+
+
+def _fits(lists: Collection[str]) -> bool:
+    return len(lists) <= MAX_LISTS and len(urllib.parse.quote(",".join(lists), safe="")) <= MAX_LISTS_LENGTH
 
 
 def key_of(client: Base, query: Mapping[str, Any]) -> Key:
@@ -146,7 +191,7 @@ def key_of(client: Base, query: Mapping[str, Any]) -> Key:
 def _looks_outside(query: Mapping[str, Any]) -> bool:
     """Report whether a page can depend on objects that are not in the scope of its stream."""
     owned = re.search(r"\bowned\b", subqueries(query), re.IGNORECASE)
-    return bool(query.get("expand") or owned or query.get("scope_id") and query.get("environment_id"))
+    return bool(query.get("expand") or has_steps(query) or owned or query.get("scope_id") and query.get("environment_id"))
 
 
 class _Shared:
@@ -157,7 +202,7 @@ class _Shared:
 
     def reset(self) -> None:
         self.lock = threading.Lock()
-        self.streams: Dict[Key, WatchStream] = {}
+        self.streams: Dict[Tuple[Key, int], WatchStream] = {}
 
 
 _shared = _Shared()

@@ -59,6 +59,34 @@ test("watches of a scope share a stream, and list only for their types", async (
     assert.deepEqual([ideas.pages.map(titles), memos.pages.map(titles)], [["a", "b", ""], ["m", "n"]]);
 });
 
+test("a watch lists only for the objects in its filter, also beyond the lists of one stream", async (t) => {
+    const { scope_id, user, network } = await viewer();
+    const watches = Array.from({ length: 70 }, (_, n) => watch(t, user, { type: "idea", scope_id, filter: `data.n = ${n}`, limit: 5 }));
+    const listsOf = (n) => network.to("/v1/objects").filter(({ query }) => query.filter === `data.n = ${n}`).length;
+    await Promise.all(watches.map(({ shows }) => shows("")));
+    await Promise.all([create("idea", "a", scope_id, { n: 0 }), create("idea", "z", scope_id, { n: 69 })]);
+    await Promise.all([watches[0].shows("a"), watches[69].shows("z")]);
+    for (const title of "bcd") {
+        await create("idea", title, scope_id, { n: 0 });
+        await watches[0].shows(title, (page) => page.items.at(-1).data.title);
+    }
+    assert.ok(listsOf(1) <= 2 && listsOf(68) <= 2, `${listsOf(1)} and ${listsOf(68)} lists without a matching object`);
+    assert.equal(network.to(streamPath).length, 2);
+});
+
+test("a watch judges events if the store does not know the parameter lists", async (t) => {
+    const { scope_id, user, network } = await viewer();
+    network.intercept = (request, pass) => (request.query.lists ? problem(400, "malformed-request") : pass());
+    const { shows, errors } = watch(t, user, { type: "idea", scope_id });
+    await shows("");
+    await until(() => network.to(streamPath).length === 2);
+    for (const want of ["a", "a a"]) {
+        await create("idea", "a", scope_id);
+        await shows(want);
+    }
+    assert.deepEqual(errors, []);
+});
+
 test("a watch follows referrers, subqueries and included objects, also outside its scope", async (t) => {
     const { scope_id, user } = await viewer();
     const author = await user.object.create({ type: "author", data: { name: "Ann" } });

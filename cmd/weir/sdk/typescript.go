@@ -51,8 +51,9 @@ var typescriptTemplates = template.Must(template.New("typescript").Funcs(templat
 var (
 	typeMarks = strings.NewReplacer("«", "", "»", "")
 	typesOnly = regexp.MustCompile(`(?m)^ *«[^»]*»\n\n|«[^»]*»`)
-	// docComments are omitted from JavaScript, which pages load. The declarations have them.
-	docComments = regexp.MustCompile(`(?ms)^ */\*\*.*?\*/\n`)
+	// docComments are omitted from JavaScript, which pages load. The declarations have them. So are the
+	// lines of comments within functions.
+	docComments = regexp.MustCompile(`(?ms)^ */\*\*.*?\*/\n|^ +// [^\n]*\n`)
 )
 
 // typescript generates one file that uses only fetch. Its types can be stripped without a compiler.

@@ -12,6 +12,7 @@ import (
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/transport/wire"
 )
@@ -85,6 +86,10 @@ func wait(ctx context.Context, d time.Duration, signal <-chan struct{}) bool {
 // streamFor returns the stream with the events that can change the result of a call.
 func streamFor(call *op.Call) events.StreamInput {
 	input, _ := op.ParseInput(call.Input) // the call reports an invalid one
+	if call.Op == objects.List.Name {
+		return events.StreamInput{Lists: "[" + string(input.Append(nil)) + "]"}
+	}
+
 	through, _ := input.Get("through")
 	if through.Text == "" {
 		return events.StreamInput{}

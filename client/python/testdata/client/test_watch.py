@@ -243,10 +243,34 @@ def test_watches_share_a_stream_and_a_burst_needs_few_lists(watch, relay, alice,
     alice.object.create_many(items=[{"type": "note", "data": {}}] * 100, scope_id=scope)
     while notes.page()["total"] < 100:
         pass
-    assert relay.count("/v1/events/stream") == 1 and relay.count("/v1/objects") < 20 and gone.pages.empty()
-    assert sum("type=other" in line for line in relay.requests) <= 2
-    watch(client.with_token(bob.token), scope_id=scope).sees()
-    assert relay.count("/v1/events/stream") == 2
+    opened = relay.count("/v1/events/stream")  # again for each watch that has joined late
+    assert opened <= 3 and relay.count("/v1/objects") < 26 and gone.pages.empty()
+    assert sum("type=other" in line for line in relay.requests) <= 1 + opened
+    assert sum(key.token == alice.token and key.scope == scope for key, _ in weir.watch_stream._shared.streams) == 1
+    other = watch(client.with_token(bob.token), scope_id=scope, type="other")
+    other.sees()
+    write(alice, "shared", scope, type="other")
+    other.sees("shared")
+    assert relay.count("/v1/events/stream") == opened + 1
+
+
+def test_watch_lists_only_for_the_objects_in_its_filter(watch, relay, alice):
+    client = weir.Client(relay.url, alice.token)
+    matching, other = watch(client, filter="data.title = 'a'", limit=5), watch(client, filter="data.title = 'other'")
+    matching.sees()
+    other.sees()
+    for count in range(1, 6):
+        write(alice, "a")
+        matching.sees(*["a"] * count)
+    assert sum(line.startswith("GET /v1/objects") and "other" in line for line in relay.requests) <= 3
+
+
+def test_watch_judges_events_if_its_list_is_too_long_for_a_stream(watch, relay, alice):
+    viewer = watch(weir.Client(relay.url, alice.token), filter="data.title != '" + "x" * 7000 + "'")
+    viewer.sees()
+    for titles in ["one"], ["one", "two"]:
+        write(alice, titles[-1])
+        viewer.sees(*titles)
 
 
 def test_change_during_the_callback_is_not_lost(watch, alice):
