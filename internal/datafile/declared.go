@@ -43,6 +43,9 @@ func (c *Column) Respells(cell string) bool {
 // mysqlNull is the null of mysqldump and of PostgreSQL's COPY in its text format.
 const mysqlNull = `\N`
 
+// zeroDate is a missing date in MySQL.
+const zeroDate = "0000-00-00"
+
 var nulls = []string{mysqlNull, "NULL", "null", "NA", "N/A", "n/a", "#N/A", "<NA>", "NaN", "nan", "NaT", "None"}
 
 // readsAsNull reports whether a trimmed cell stands for a missing value, if its column is not one of any text.
@@ -51,10 +54,28 @@ func (c *Column) readsAsNull(cell string) bool {
 	case !c.IsDeclared(), c.Kind == Text && !c.hasTimes(), c.Kind == Nested && cell == "null":
 		return false
 	case c.hasTimes() || c.Kind.isDate():
-		return slices.Contains(nulls, cell) || strings.HasPrefix(cell, "0000-00-00") // MySQL
+		return slices.Contains(nulls, cell) || strings.HasPrefix(cell, zeroDate)
 	}
 
 	return slices.Contains(nulls, cell)
+}
+
+// observeNull records the first cell that can stand for a missing value.
+func (c *Column) observeNull(line int, cell string) {
+	if c.seen.null.line == 0 && (slices.Contains(nulls, cell) || strings.HasPrefix(cell, zeroDate)) {
+		c.seen.null.see(line, cell)
+	}
+}
+
+// NullNote reports that a merge ignores the nulls of a column; empty if it has none.
+func (c *Column) NullNote() string {
+	null := c.seen.null
+	if c.Kind == Skip || !c.readsAsNull(null.text) {
+		return ""
+	}
+
+	return fmt.Sprintf("column %q has nulls such as %q in line %d; like empty cells, they leave stored values as they are",
+		c.Name, null.text, null.line)
 }
 
 // isNullText reports whether a cell in a column of texts stands for a missing value. NA and NULL can be texts, so they
@@ -185,6 +206,19 @@ var (
 
 	zeroFraction = regexp.MustCompile(`\.0+$`)
 )
+
+// cellOf returns the cell of a row. A numeric cell of a workbook gets the decimal comma that the texts of its column
+// show, so that its period is not read as a separator of thousands.
+func (c *Column) cellOf(x row) string {
+	cell := x.cells[c.position]
+	if c.inSheet && !x.isText[c.position] && c.IsDeclared() && c.Kind == Number {
+		if cmp.Or(c.decimal, c.seen.amounts.decimal()) == "," {
+			return strings.Replace(cell, ".", ",", 1)
+		}
+	}
+
+	return cell
+}
 
 // readNumber returns a trimmed cell as a JSON number.
 func (c *Column) readNumber(cell string) (string, error) {

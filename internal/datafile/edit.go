@@ -21,12 +21,12 @@ type Row struct {
 // Has reports whether the row has a cell, even an empty one, for a column.
 func (r Row) Has(c *Column) bool { return c.position < len(r.cells) }
 
-// Cell returns the cell of a column as it is in the file.
+// Cell returns the cell of a column before it is converted.
 func (r Row) Cell(c *Column) string {
 	if !r.Has(c) {
 		return ""
 	}
-	return r.cells[c.position]
+	return c.cellOf(r.row)
 }
 
 // HasLineBreak reports whether a cell of the row has several lines.
@@ -107,6 +107,11 @@ func (c *Column) Replacement(cell string, stored canon.Value) (canon.Value, erro
 	if err != nil && inherited {
 		return canon.Value{}, fmt.Errorf("%w; the kind %s comes from the stored data, and --column sets another one", err, kind)
 	}
+
+	if err == nil && len(text) == 0 && trimmed(cell) != "" && stored.Kind != canon.Null {
+		return canon.Value{}, fmt.Errorf("has %.60q in place of a stored value; to remove the value, empty the cell", cell)
+	}
+
 	if err != nil || len(text) == 0 {
 		return canon.Value{}, err
 	}

@@ -40,6 +40,8 @@ type census struct {
 	truths int
 	// notBoolean is a cell other than true and false, and withoutZone a time without an offset.
 	notBoolean, withoutZone sighting
+	// null is a cell such as NA.
+	null sighting
 	// hasUnquoted reports whether a cell other than NA and NULL is not in quotes, or in a workbook not a text.
 	hasUnquoted, hasNULL bool
 }
@@ -103,7 +105,7 @@ func (c *Column) observe(line int, cell string, isText bool) {
 		s.see(Number, line, cell)
 		if c.decimal == "" && isGrouped(n) {
 			s.grouped.see(line, cell)
-		} else if strings.Contains(n, ".") {
+		} else if strings.Contains(n, ".") && (isText || !c.inSheet) { // the numbers of a workbook have no separator
 			s.amounts.onlyPeriod.see(line, cell)
 		}
 
@@ -113,6 +115,7 @@ func (c *Column) observe(line int, cell string, isText bool) {
 	s.other.see(line, cell)
 	if bare := trimmed(cell); bare != "" {
 		s.see(c.kindOf(bare), line, cell)
+		c.observeNull(line, bare)
 		s.dates.observe(line, bare)
 		s.amounts.observe(line, bare)
 		if s.withoutZone.line == 0 && lacksZone(bare) {

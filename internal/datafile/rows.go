@@ -22,6 +22,8 @@ type row struct {
 	isText []bool
 	// faults are the reasons why cells of a workbook have no value, by their index.
 	faults map[int]error
+	// size is the length of the cells of a workbook.
+	size int
 }
 
 // rowSource returns the rows of a table that are not blank, and then io.EOF.

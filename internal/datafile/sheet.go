@@ -87,10 +87,24 @@ func (s *sheet) add(line, column int, cell sheetCell) error {
 	return s.set(x, column, cell)
 }
 
-func (s *sheet) set(x *row, column int, cell sheetCell) error {
-	s.size += len(cell.text)
+// count accounts for text that is read, which a workbook can repeat without becoming larger.
+func (s *sheet) count(size int) error {
+	s.size += size
 	if s.size > s.book.limits.Unpacked {
 		return s.book.tooLarge()
+	}
+
+	return nil
+}
+
+func (s *sheet) set(x *row, column int, cell sheetCell) error {
+	x.size += len(cell.text)
+	if x.size > s.book.limits.Record {
+		return s.book.limits.largeRow(x.line)
+	}
+
+	if err := s.count(len(cell.text)); err != nil {
+		return err
 	}
 
 	size := len(cell.text)
@@ -195,12 +209,21 @@ func (s *sheet) fillMerges(header int) (first sighting, _ error) {
 
 		at := m.column - 1
 		cell := sheetCell{text: rows[0].cells[at], isText: rows[0].isText[at], fault: rows[0].faults[at]}
+		bare := trimmed(cell.text)
+		if err := s.count(len(cell.text) - len(bare)); err != nil { // many merges can begin at one cell
+			return first, err
+		}
+
+		if bare == "" {
+			continue
+		}
+
 		for i := 1; i < len(rows) && rows[i].line <= m.lastLine; i++ {
 			if err := s.book.hold(cellMemory); err != nil { // merges can overlap, so this also bounds the time
 				return first, err
 			}
 
-			if rows[i].cells[at] != "" || trimmed(cell.text) == "" {
+			if rows[i].cells[at] != "" {
 				continue
 			}
 

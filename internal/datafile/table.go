@@ -96,6 +96,8 @@ func (f *File) scanTable() (err error) {
 				unnamed[i]++
 			} else if c != nil && x.width <= len(t.columns) && x.faults[i] == nil {
 				c.observe(x.line, cell, x.isText[i])
+			} else if c != nil {
+				c.observeNull(x.line, cell)
 			}
 		}
 		return f.countRecord()
@@ -319,7 +321,7 @@ func (t *table) appendMembers(b []byte, parent *member, x row) (_ []byte, err er
 			if len(b) > empty {
 				return nil, fmt.Errorf("column %q: has a value, and so has a column nested in it; give one of them another path with --column", c.Name)
 			}
-			if b, err = c.appendValue(b, x.cells[m.at-1]); err != nil {
+			if b, err = c.appendValue(b, c.cellOf(x)); err != nil {
 				return nil, fmt.Errorf("column %q: %w", c.Name, err)
 			}
 		}

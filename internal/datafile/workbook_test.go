@@ -78,6 +78,10 @@ func styled(style int, value string) string {
 
 func typed(kind, value string) string { return fmt.Sprintf(`<c t=%q><v>%s</v></c>`, kind, value) }
 
+func sharedString(text string) string {
+	return "<sst " + mainNamespace + "><si><t>" + text + "</t></si></sst>"
+}
+
 func TestReadableWorkbooks(t *testing.T) {
 	t.Parallel()
 
@@ -106,6 +110,10 @@ func TestReadableWorkbooks(t *testing.T) {
 			want: `{"a":0.3,"b":0.3333333333333333}`},
 		{book: book{rows: rowOf(styled(0, "1.234"), typed("str", "1,5"))}, options: datafile.Options{Decimal: ","},
 			want: `{"a":1.234,"b":"1,5"}`},
+		{book: book{rows: rowOf(styled(0, "1.234")) + rowOf(styled(0, "2.5")) + rowOf(typed("str", "1,5"))},
+			options: columns("a=:number"), want: `{"a":1.234} {"a":2.5} {"a":1.5}`},
+		{book: book{rows: rowOf(styled(0, "1.234")) + rowOf(typed("str", "1.234,5"))},
+			options: columns("a=:number"), want: `{"a":1.234} {"a":1234.5}`},
 		{book: book{rows: rowOf(styled(0, "1.23456789012346E+18"))}, want: `{"a":"1234567890123460000"}`, note: "15 digits"},
 		{book: book{rows: rowOf(typed("str", "42"), typed("b", "1"))}, want: `{"a":"42","b":true}`, note: "in the workbook"},
 		{book: book{rows: rowOf(typed("s", "0"), `<c t="inlineStr"><is><t>東</t><rPh><t>ひ</t></rPh></is></c>`)},
@@ -162,7 +170,7 @@ func TestSmallWorkbooksThatUnpackToMuch(t *testing.T) {
 
 	const limit = 1 << 20
 
-	longText := "<sst " + mainNamespace + "><si><t>" + strings.Repeat("x", limit/100) + "</t></si></sst>"
+	longText := sharedString(strings.Repeat("x", limit/100))
 	manyStyles := "<styleSheet " + mainNamespace + "><cellXfs>" + strings.Repeat("<xf/>", limit/10) +
 		"</cellXfs></styleSheet>"
 	for name, b := range map[string]book{
@@ -173,9 +181,14 @@ func TestSmallWorkbooksThatUnpackToMuch(t *testing.T) {
 			rows:  strings.Repeat(rowOf(typed("s", "0")), 101),
 			parts: map[string]string{"xl/sharedStrings.xml": longText},
 		},
+		"many merges of a blank text": {
+			rows:  rowOf(typed("s", "0"), styled(0, "1")),
+			after: strings.Repeat(`<mergeCell ref="A2:A3"/>`, 101),
+			parts: map[string]string{"xl/sharedStrings.xml": sharedString(strings.Repeat(" ", limit/100))},
+		},
 		"many merges": {
 			rows:  strings.Repeat(rowOf(styled(0, "1")), 600),
-			after: strings.Repeat(`<mergeCell ref="B2:B999"/>`, 600),
+			after: strings.Repeat(`<mergeCell ref="A2:A999"/>`, 600),
 		},
 	} {
 		content := b.String()
@@ -184,6 +197,18 @@ func TestSmallWorkbooksThatUnpackToMuch(t *testing.T) {
 		if !errors.Is(err, datafile.ErrLargeWorkbook) {
 			t.Errorf("ScanWithin of a workbook with %s returned the error %v, want ErrLargeWorkbook", name, err)
 		}
+	}
+}
+
+func TestSharedStringsCountTowardsTheSizeOfARow(t *testing.T) {
+	t.Parallel()
+
+	parts := map[string]string{"xl/sharedStrings.xml": sharedString(strings.Repeat("x", 600))}
+	content := book{rows: rowOf(typed("s", "0"), typed("s", "0")), parts: parts}.String()
+	limits := datafile.Limits{Record: 1000, Columns: 10, Rows: 10, Unpacked: 1 << 20}
+	_, err := datafile.ScanWithin(io.NewSectionReader(strings.NewReader(content), 0, int64(len(content))), none, limits)
+	if err == nil || !strings.Contains(err.Error(), "line 2: the row has more than") {
+		t.Errorf("ScanWithin returned the error %v, want one about the size of line 2", err)
 	}
 }
 
