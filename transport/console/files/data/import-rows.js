@@ -91,6 +91,8 @@ export class RowSender {
   #imported = new Map();
   /** @type {ParsedRow[]} The rows in cycles whose objects still lack a reference. */
   #incomplete = [];
+  /** @type {Map<Result["id"], ParsedRow>} The row that was last written to each object. */
+  #newest = new Map();
 
   /**
    * @param {Parsed} parsed
@@ -187,9 +189,15 @@ export class RowSender {
    */
   async #closeCycle(row, signal) {
     const patch = row.links?.patch ?? "";
+    const first = /** @type {Result} */ (this.#imported.get(row));
+    if (this.#newest.get(first.id) !== row) {
+      const text = "was imported without a reference in a cycle, and a later row has its object";
+      this.warnings.push({ line: row.line, text });
+      return;
+    }
+
     if (!this.#hasTargets(row, patch)) return;
 
-    const first = /** @type {Result} */ (this.#imported.get(row));
     const idempotencyKey = `${this.request}-cycle-${first.id}-${row.line}`;
     if (this.input.key && first.status !== "created") {
       const [result] = await this.#send([{ ...row, links: row.links && { ...row.links, first: row.data } }], signal,
@@ -280,6 +288,7 @@ export class RowSender {
 
     this.counts[status]++;
     this.#imported.set(row, result);
+    this.#newest.set(result.id, row);
     if (row.links?.patch && !this.input.dry_run) this.#incomplete.push(row);
 
     const unmoved = result.shared === false && "to move it, use weir import --move";
