@@ -206,7 +206,9 @@ func isProperty(name string, pairs []pair, isDeclared bool) bool {
 }
 
 // skipProperties leaves out the members of the rows that are properties of their objects.
-func (d *Destination) skipProperties(ctx context.Context, file *datafile.File, k *key, contracts []*schemaWalk) error {
+func (p *Plan) skipProperties(ctx context.Context, k *key) error {
+	d := p.destination
+	file := p.file
 	rows, err := firstRows(file)
 	if err != nil {
 		return err
@@ -223,7 +225,7 @@ func (d *Destination) skipProperties(ctx context.Context, file *datafile.File, k
 	}
 
 	pairs := d.pairs(ctx, k, rows)
-	fields := indexFields(contracts)
+	fields := indexFields(p.contracts)
 	names = slices.DeleteFunc(names, func(name string) bool { return !isProperty(name, pairs, fields.declared[name]) })
 	if len(names) == 0 {
 		return nil
@@ -231,7 +233,15 @@ func (d *Destination) skipProperties(ctx context.Context, file *datafile.File, k
 
 	d.Note(IgnoredProperties + strings.Join(names, ", "))
 	if file.Format != datafile.CSV {
-		file.Reshape(func(row canon.Value) canon.Value { return withoutProperties(row, names) })
+		p.properties = names
+		for _, name := range names {
+			if p.isRead(name) {
+				p.Aside = append(p.Aside, []string{asideName(name)})
+			}
+		}
+
+		file.Reshape(p.withoutProperties)
+
 		return nil
 	}
 
@@ -251,8 +261,12 @@ func (k *key) has(name string) bool {
 }
 
 // withoutProperties is skipProperties for an object of a JSON file.
-func withoutProperties(row canon.Value, names []string) canon.Value {
-	for _, name := range names {
+func (p *Plan) withoutProperties(row canon.Value) canon.Value {
+	for _, name := range p.properties {
+		if p.isRead(name) {
+			row = row.With(asideName(name), datafile.Member(row, name))
+		}
+
 		row = datafile.Without(row, []string{name})
 		if field, ok := datafile.Member(row, search.Data).Get(name); ok {
 			row = datafile.Without(row.With(name, field), []string{search.Data, name})

@@ -89,6 +89,9 @@ func (p *Plan) KeyValues(record *datafile.Record) string {
 	return string(p.keyOf(record).values(record.Data))
 }
 
+// KnowsKey reports whether the caller could look up the constraint of the key.
+func (p *Plan) KnowsKey() bool { return p.keys != nil }
+
 // IsKeyPerCreator reports whether each creator has keys of their own.
 func (p *Plan) IsKeyPerCreator() bool {
 	k := p.keys[p.objectType]

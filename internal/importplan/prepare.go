@@ -19,6 +19,8 @@ type Options struct {
 	References []string
 	// Translated are the paths at which the caller replaces values by IDs itself.
 	Translated [][]string
+	// Read are the paths whose values the caller needs, even if they are not imported.
+	Read [][]string
 }
 
 // Plan is a file whose records are ready to be sent.
@@ -30,6 +32,14 @@ type Plan struct {
 	// keys has the constraint of the key by type.
 	keys       map[string]*key
 	references []*reference
+
+	// read is Options.Read, and given has the paths that the columns had at first.
+	read  [][]string
+	given map[*datafile.Column][]string
+	// properties are the members of a JSON file that are not imported.
+	properties []string
+	// Aside are the paths that the records have only for Options.Read. The caller must remove them.
+	Aside [][]string
 }
 
 // FileError reports that two columns would have the same path.
@@ -51,7 +61,7 @@ func (d *Destination) Prepare(ctx context.Context, file *datafile.File, o Option
 		return nil, &ReferenceError{"a package has the IDs of its targets, and not their keys", "omit the option"}
 	}
 
-	p := &Plan{destination: d, file: file, objectType: o.Type}
+	p := &Plan{destination: d, file: file, objectType: o.Type, read: o.Read, given: givenPaths(file)}
 	if file.Format == datafile.CSV || (file.Format == datafile.JSON && (o.Key != "" || len(o.References) > 0)) {
 		if p.contracts, err = d.contracts(ctx, o.Type); err != nil {
 			return nil, err
@@ -113,8 +123,12 @@ func (p *Plan) prepareTable(ctx context.Context) ([]wantedReference, error) {
 	}
 
 	stored, err := d.DecideKinds(ctx, p.objectType, columns)
-	if err != nil || k == nil {
-		return wanted, err
+	if err != nil {
+		return nil, err
+	}
+
+	if k == nil {
+		return wanted, p.restoreRead()
 	}
 
 	if err := k.checkColumns(columns, stored); err != nil {
@@ -132,12 +146,22 @@ func (p *Plan) prepareTable(ctx context.Context) ([]wantedReference, error) {
 		c.FollowEach(values)
 	}
 
-	if err := d.skipProperties(ctx, p.file, k, p.contracts); err != nil {
+	if err := p.skipProperties(ctx, k); err != nil {
 		return nil, err
 	}
 
 	if err := d.skipListParts(ctx, p.file, k); err != nil {
 		return nil, err
+	}
+
+	if err := p.restoreRead(); err != nil {
+		return nil, err
+	}
+
+	for _, c := range columns {
+		if note := c.NullNote(); note != "" {
+			d.Note(note)
+		}
 	}
 
 	return wanted, d.keepStoredSpellings(ctx, p.file, k)
@@ -156,7 +180,7 @@ func (p *Plan) prepareRecords(ctx context.Context) error {
 		}
 
 		if p.file.Format == datafile.JSON {
-			return p.destination.skipProperties(ctx, p.file, k, p.contracts)
+			return p.skipProperties(ctx, k)
 		}
 	}
 

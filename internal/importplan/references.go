@@ -27,6 +27,10 @@ type reference struct {
 	isUnique, ignoreCase bool
 	// rows has the index of the record with each key, if the targets have the type of the file; -1 if several have it.
 	rows map[string]int
+	// per is the widest range in which the key is unique. placed has the first record with a key in each such range, and
+	// is nil if all rows are in one.
+	per    string
+	placed map[lookup]int
 	// stored has the objects with each key that was looked up.
 	stored map[lookup][]target
 }
@@ -109,6 +113,9 @@ func parseReference(contracts []*schemaWalk, option string) (wantedReference, er
 	return w, nil
 }
 
+// ranges are those of unique constraints, from the narrowest.
+var ranges = []string{unique.PerCreator, unique.PerOrganization, unique.PerCluster}
+
 // newReference finds the key of the targets: a unique constraint with that name, or else a field.
 func (d *Destination) newReference(ctx context.Context, w wantedReference) (*reference, error) {
 	constraints, err := d.constraints(ctx, w.targetType)
@@ -132,6 +139,10 @@ func (d *Destination) newReference(ctx context.Context, w wantedReference) (*ref
 	for _, c := range constraints {
 		if len(c.Paths) == 1 && slices.Equal(dataPath(c.Paths[0]), r.key) {
 			r.isUnique = true
+			if slices.Index(ranges, c.Per) > slices.Index(ranges, r.per) {
+				r.per = c.Per
+			}
+
 			r.ignoreCase = r.ignoreCase || c.IgnoreCase
 		}
 	}
@@ -221,7 +232,12 @@ func (p *Plan) TargetKeys(ctx context.Context, c *datafile.Column) ([]string, er
 }
 
 // suggestReferences notes the declared references whose cells are not IDs, and that no option converts.
-func (p *Plan) suggestReferences(ctx context.Context, translated [][]string) error {
+func (p *Plan) suggestReferences(ctx context.Context, given [][]string) error {
+	var translated [][]string
+	for _, path := range given {
+		translated = append(translated, p.PathOf(path))
+	}
+
 	for _, r := range p.references {
 		translated = append(translated, r.path)
 	}

@@ -1,6 +1,7 @@
 package importplan
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -21,7 +22,7 @@ type lookup struct {
 	name      string
 }
 
-type target struct{ id, org urn.ID }
+type target struct{ id, org, creator urn.ID }
 
 // RowID returns the value that stands for the object of a record of the same file, by the index of the record.
 type RowID func(index int) (canon.Value, error)
@@ -99,7 +100,12 @@ func (p *Plan) FindTargets(ctx context.Context, principal urn.ID, rows []canon.V
 
 // unknown returns the readings of a value that must be looked up, and records them as not found.
 func (r *reference) unknown(principal urn.ID, keys []canon.Value) []canon.Value {
-	if _, isRow := r.rowOf(keys); isRow {
+	_, isRow := r.rowOf(keys)
+	if isRow && r.placed != nil && principal != "" { // an object of the owner precedes the rows of others
+		_, isRow = r.rowIn(Place{Owner: principal}, keys)
+	}
+
+	if isRow {
 		return nil
 	}
 
@@ -128,7 +134,7 @@ func (r *reference) find(ctx context.Context, d *Destination, principal urn.ID, 
 	f := &finder{runner: actingRunner{d.inOrg(), principal}, objectType: r.targetType, path: r.key}
 	f.found = func(o *objects.Object, data canon.Value) {
 		at := lookup{principal, r.nameOf(datafile.ValueAt(data, r.key))}
-		found := target{o.ID, o.OrgID}
+		found := target{o.ID, o.OrgID, cmp.Or(o.FirstOwnerID, o.OwnerID)}
 		if known := r.stored[at]; len(known) < maxNamed && !slices.Contains(known, found) {
 			r.stored[at] = append(known, found)
 		}
@@ -174,10 +180,10 @@ func (r actingRunner) Run(ctx context.Context, call *op.Call) (*op.Reply, error)
 
 // Link replaces the keys in a row by the IDs of their targets, which FindTargets has looked up. A row of the file takes
 // precedence over a stored object, so that a resumed import makes the same calls.
-func (p *Plan) Link(row canon.Value, principal urn.ID, rowID RowID) (_ canon.Value, err error) {
+func (p *Plan) Link(row canon.Value, place Place, rowID RowID) (_ canon.Value, err error) {
 	for _, r := range p.references {
 		row, err = datafile.Replace(row, r.path, func(v canon.Value) (canon.Value, error) {
-			return r.idOf(v, principal, p.destination.Org, rowID)
+			return r.idOf(v, place, p.destination.Org, rowID)
 		})
 		if err != nil {
 			return row, fmt.Errorf("%s: %w", datafile.Name(r.path), err)
@@ -187,22 +193,34 @@ func (p *Plan) Link(row canon.Value, principal urn.ID, rowID RowID) (_ canon.Val
 	return row, nil
 }
 
-func (r *reference) idOf(v canon.Value, principal, org urn.ID, rowID RowID) (canon.Value, error) {
+func (r *reference) idOf(v canon.Value, place Place, org urn.ID, rowID RowID) (canon.Value, error) {
 	keys := readings(v)
 	if keys == nil {
 		return v, nil
 	}
 
-	key := fmt.Sprintf("the %s %.60q", datafile.Name(r.key), v.Text)
-	if index, isRow := r.rowOf(keys); isRow && index >= 0 {
+	if index, isRow := r.rowIn(place, keys); isRow {
 		return rowID(index)
-	} else if isRow {
-		return v, fmt.Errorf("several rows have %s; refer to them by a unique key", key)
 	}
 
 	var targets []target
 	for _, reading := range keys {
-		targets = append(targets, r.stored[lookup{principal, r.nameOf(reading)}]...)
+		targets = append(targets, r.stored[lookup{place.Owner, r.nameOf(reading)}]...)
+	}
+
+	key := fmt.Sprintf("the %s %.60q", datafile.Name(r.key), v.Text)
+	index, isRow := r.rowOf(keys)
+	switch own := r.createdIn(place, targets); {
+	case !isRow:
+	case len(own) > 0:
+		targets = own
+	case index >= 0:
+		return rowID(index)
+	case r.isUnique:
+		return v, fmt.Errorf("rows of several other owners or scopes have %s; refer to them by a key that is unique "+
+			"among all rows", key)
+	default:
+		return v, fmt.Errorf("several rows have %s; refer to them by a unique key", key)
 	}
 
 	// A target must be in the organization of its referrer. If none is, the store names the problem.

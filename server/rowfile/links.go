@@ -109,7 +109,7 @@ func (l *linker) link(at int, data canon.Value) error {
 	}
 
 	targets := map[string]int{}
-	linked, err := l.plan.Link(data, "", func(index int) (canon.Value, error) {
+	linked, err := l.plan.Link(data, importplan.Place{}, func(index int) (canon.Value, error) {
 		placeholder := l.plan.Placeholder(index)
 		targets[placeholder.Text] = index
 		l.needs[at] = append(l.needs[at], index)
@@ -185,7 +185,7 @@ func (l *linker) splitCycle(at int, isSent []bool) error {
 		return f
 	}
 
-	unsent, err := l.plan.Link(data, "", func(index int) (canon.Value, error) {
+	unsent, err := l.plan.Link(data, importplan.Place{}, func(index int) (canon.Value, error) {
 		if isSent[index] {
 			return canon.Value{}, nil
 		}

@@ -208,3 +208,16 @@ func TestPropertiesAreNotData(t *testing.T) {
 	w.ann.byID(0, fmt.Sprintf("id,type,version,lifecycle,checksum,data.name\n%s,item,2.0,active,abc,x", id))
 	equal(t, w.ann.data("item"), `{"items":[{"n":1}],"name":"x","type":"small","version":5}`)
 }
+
+func TestSpelledNullsRemoveNoValue(t *testing.T) {
+	t.Parallel()
+
+	w := newWorld(t)
+	w.constrain(w.root, `{"type":"item","name":"n","paths":["data.n"],"per":"creator"}`)
+	file := fmt.Sprintf("id,price\n%s,#N/A\n%s,#N/A", w.ann.create(`{"n":1,"price":5}`), w.ann.create(`{"n":2}`))
+	out := w.ann.byID(1, file, "--column", "price=:number")
+	testkit.Contains(t, out, `line 2: column "price": has "#N/A" in place of a stored value`, "1 unchanged, 1 failed")
+
+	out = w.ann.importText(0, "item", "n,price\n1,#N/A", "--key", "n", "--column", "price=:number")
+	testkit.Contains(t, out, `has nulls such as "#N/A" in line 2`, "1 unchanged")
+}

@@ -171,6 +171,10 @@ func (o *importOptions) run(c *cobra.Command, path string, target *remote.Target
 	}
 
 	progress.Clear()
+	if s.cannotListShares.Load() {
+		r.note("the API key may not call scope.of_object, so objects that stay in other scopes are not all reported")
+	}
+
 	verbs.NotePublic(c, s.public.Load())
 	verbs.WarnOf(c, &s.findings)
 	if err == nil && o.input.DryRun && o.input.Key != "" {
@@ -206,6 +210,7 @@ func (o *importOptions) prepare(ctx context.Context, file *datafile.File, d *imp
 
 	plan, err := d.Prepare(ctx, file, importplan.Options{
 		Type: o.objectType, Key: o.input.Key, References: o.references, Translated: o.links.paths(),
+		Read: o.links.columns(),
 	})
 	if e, ok := errors.AsType[*importplan.FileError](err); ok {
 		return nil, &failure.UsageError{Problem: output.Clean(e.Error())}
@@ -219,6 +224,10 @@ func (o *importOptions) prepare(ctx context.Context, file *datafile.File, d *imp
 		return nil, &failure.UsageError{Key: "--key", Problem: output.Clean(e.Problem), Fix: output.Clean(e.Fix)}
 	}
 	if err != nil {
+		return nil, err
+	}
+
+	if err := o.links.follow(plan, file); err != nil {
 		return nil, err
 	}
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -27,6 +28,8 @@ type links struct {
 	imported map[string]string
 	// rows has the index of the first record with each former ID, if imported is set.
 	rows map[string]int
+	// aside are the paths that the rows have only for id, owner and scope.
+	aside [][]string
 }
 
 // translation replaces the former IDs at a path by new ones.
@@ -41,6 +44,51 @@ func (l *links) isSet() bool { return l.hasColumns() || len(l.translate) > 0 }
 
 func (l *links) hasColumns() bool { return l.id != "" || l.owner != "" || l.scope != "" }
 
+func (l *links) hasPlaces() bool { return l.owner != "" || l.scope != "" }
+
+// columns returns the paths of id, owner and scope.
+func (l *links) columns() (paths [][]string) {
+	for _, name := range []string{l.id, l.owner, l.scope} {
+		if name != "" {
+			paths = append(paths, memberPath(name))
+		}
+	}
+
+	return paths
+}
+
+// checkColumns returns an error if the records lack the path of id, owner or scope.
+func (l *links) checkColumns(file *datafile.File) error {
+	for _, flag := range [][2]string{{"--id-from", l.id}, {"--owner-from", l.owner}, {"--scope-from", l.scope}} {
+		if flag[1] == "" {
+			continue
+		}
+
+		if err := checkPath(file, flag[0], memberPath(flag[1])); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+// follow gives the options the paths that their columns have in a plan.
+func (l *links) follow(plan *importplan.Plan, file *datafile.File) error {
+	l.aside = plan.Aside
+	for i, t := range l.translations {
+		l.translations[i].path = plan.PathOf(t.path)
+	}
+
+	for _, name := range []*string{&l.id, &l.owner, &l.scope} {
+		given := memberPath(*name)
+		if path := plan.PathOf(given); *name != "" && !slices.Equal(path, given) {
+			*name = datafile.Name(path)
+		}
+	}
+
+	return l.checkColumns(file)
+}
+
 // load checks the options against the file, and reads the reports.
 func (l *links) load(c *cobra.Command, file *datafile.File, o *importOptions) error {
 	switch {
@@ -53,14 +101,11 @@ func (l *links) load(c *cobra.Command, file *datafile.File, o *importOptions) er
 	case l.scope != "" && (o.input.ScopeID != "" || o.input.EnvironmentID != ""):
 		return &failure.UsageError{Key: "--scope-from", Problem: "cannot be combined with --scope-id or --environment-id", Fix: "omit one of them"}
 	}
-	for _, flag := range [][2]string{{"--id-from", l.id}, {"--owner-from", l.owner}, {"--scope-from", l.scope}} {
-		if flag[1] == "" {
-			continue
-		}
-		if err := checkPath(file, flag[0], memberPath(flag[1])); err != nil {
-			return err
-		}
+
+	if err := l.checkColumns(file); err != nil {
+		return err
 	}
+
 	for _, option := range l.translate {
 		path, report, _ := strings.Cut(option, "=")
 		t := translation{path: memberPath(path), report: report, ids: map[string]string{}}
@@ -182,6 +227,10 @@ func (l *links) apply(r *row, rowID importplan.RowID) (data canon.Value, err err
 		if r.scope != "" && !urn.IsValid(r.scope, urn.PrefixScope, urn.PrefixOrg) {
 			return data, fmt.Errorf("%s: is not the ID of a scope; correct it, or replace former IDs with --translate", l.scope)
 		}
+	}
+
+	for _, path := range l.aside {
+		data = datafile.Without(data, path)
 	}
 
 	return data, nil

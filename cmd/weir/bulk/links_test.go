@@ -103,3 +103,38 @@ func TestImportRefusesLinksThatCannotWork(t *testing.T) {
 		testkit.Contains(t, w.ann.weir(fault.ExitUsage, append([]string{"import", file, "--type", "note"}, flags...)...), want)
 	}
 }
+
+func TestLinksFollowMatchedColumns(t *testing.T) {
+	t.Parallel()
+
+	w := newWorld(t)
+	w.Call(w.root, "contract.set", `{"type":"note","schema":{"properties":{"n":{},"team":{},"author":{}}}}`)
+	w.constrain(w.root, `{"type":"note","name":"n","paths":["data.n"],"per":"creator"}`)
+	team := w.Call(w.ann, "scope.create", `{"name":"Team"}`)["id"]
+	w.ann.importText(0, "note", "n\n7", "--scope-id", fmt.Sprint(team))
+
+	out := w.ann.importText(0, "note", fmt.Sprintf("N,Team,Author\n7,%s,1", team), "--key", "n", "--match-columns",
+		"--scope-from", "Team", "--move", "--translate", "Author="+w.write("users.csv", "former_id,id\n1,bob\n"),
+		"--id-from", "N", "--report", w.path("ids.csv"))
+	testkit.Contains(t, out, "0 created, 1 updated\n")
+	testkit.Contains(t, w.read("ids.csv"), "2,7,obj_")
+	equal(t, w.ann.data("note"), `{"author":"bob","n":7}`)
+}
+
+func TestLinksReadThePropertiesInAnExport(t *testing.T) {
+	t.Parallel()
+
+	w := newWorld(t)
+	host := &user{w: w, token: w.Host("shop")}
+	w.constrain(w.root, `{"type":"part","name":"sku","paths":["data.sku"],"per":"creator"}`)
+	id := w.ann.createOfType("part", `{"sku":"A","id":7}`)
+	for _, form := range []string{"id,sku\n%s,A", "id,data.id,data.sku\n%s,7,A", `{"id":%q,"sku":"A"}`} {
+		out := w.ann.importText(0, "part", fmt.Sprintf(form, id), "--key", "sku", "--id-from", "id",
+			"--report", w.path("ids.csv"))
+		testkit.Contains(t, out, "1 unchanged")
+		testkit.Contains(t, w.read("ids.csv"), fmt.Sprintf(",%s,%[1]s", id))
+	}
+
+	out := host.importText(0, "part", "owner_id,data.sku\nann,A", "--key", "sku", "--owner-from", "owner_id")
+	testkit.Contains(t, out, "1 unchanged")
+}

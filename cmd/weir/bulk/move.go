@@ -1,6 +1,7 @@
 package bulk
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -8,6 +9,7 @@ import (
 	"github.com/weir-store/weir/client"
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/cmd/weir/verbs"
+	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/portable"
 	"github.com/weir-store/weir/core/op"
@@ -42,20 +44,30 @@ func (s *sender) otherScopes(ctx context.Context, r *row) (scopes []urn.ID, isEl
 		return nil, false, nil
 	}
 
-	in := tenancy.OfObjectInput{ObjectID: r.ImportResult.ID}
-	for share, err := range client.Pages(ctx, actingAs(s.runner, r.owner), tenancy.OfObject, in) {
-		if err != nil {
-			return nil, r.Shared != nil, err
-		}
-
-		if tenancy.SameScope(share.ScopeID, s.scopeOf(r)) {
-			return nil, false, nil
-		}
-
-		scopes = append(scopes, share.ScopeID)
+	scopes, isShared, err := s.sharesOf(ctx, r.ImportResult.ID, r.owner, s.scopeOf(r))
+	if err != nil || isShared {
+		return nil, false, err
 	}
 
 	return scopes, len(scopes) > 0 || s.scopeOf(r) != "", nil
+}
+
+// sharesOf returns the scopes of an object apart from a named one, and reports whether it is shared into that.
+func (s *sender) sharesOf(ctx context.Context, id, owner, named urn.ID) (others []urn.ID, isShared bool, _ error) {
+	in := tenancy.OfObjectInput{ObjectID: id}
+	for share, err := range client.Pages(ctx, actingAs(s.runner, owner), tenancy.OfObject, in) {
+		if err != nil {
+			return nil, false, err
+		}
+
+		if tenancy.SameScope(share.ScopeID, named) {
+			isShared = true
+		} else {
+			others = append(others, share.ScopeID)
+		}
+	}
+
+	return others, isShared, nil
 }
 
 // findUnmoved warns of each row whose object has another scope or owner. A dry run with --move counts it as moved.
@@ -64,9 +76,11 @@ func (s *sender) findUnmoved(ctx context.Context, rows []*row) error {
 		r.Warning = strings.TrimSuffix(strings.TrimSuffix(r.Warning, portable.NotShared), "; ")
 
 		isElsewhere := !optional.Or(r.Shared, true)
-		if r.Shared == nil && r.OwnerID == "" {
+		if r.Shared == nil && r.OwnerID == "" && !s.cannotListShares.Load() {
 			var err error
-			if _, isElsewhere, err = s.otherScopes(ctx, r); err != nil && refusalOf(err) == nil {
+			if _, isElsewhere, err = s.otherScopes(ctx, r); fault.Is(err, fault.InsufficientScope) {
+				s.cannotListShares.Store(true)
+			} else if err != nil && refusalOf(err) == nil {
 				return err
 			}
 		}
@@ -111,18 +125,22 @@ func (s *sender) move(ctx context.Context, rows []*row) error {
 		return err
 	}
 
-	isTransferred := false
+	transferred := map[urn.ID]bool{}
 	for i, r := range rows {
-		if found := previews[i]; found.OwnerID != "" && r.owner != "" {
-			if err := s.transfer(ctx, r, found); err != nil {
-				return err
-			}
-
-			isTransferred = true
+		found := previews[i]
+		id := cmp.Or(found.ImportResult.ID, found.ConflictID)
+		if found.OwnerID == "" || r.owner == "" || transferred[id] {
+			continue
 		}
+
+		if err := r.setMoved(s.transfer(ctx, r, id, found.OwnerID)); err != nil {
+			return err
+		}
+
+		transferred[id] = r.isMoved
 	}
 
-	if isTransferred {
+	if len(transferred) > 0 {
 		if previews, err = s.preview(ctx, rows); err != nil {
 			return err
 		}
@@ -156,16 +174,34 @@ func (s *sender) preview(ctx context.Context, rows []*row) ([]*row, error) {
 	return copies, trial.importRows(ctx, copies, verbs.Random(), 0)
 }
 
-func (s *sender) transfer(ctx context.Context, r, found *row) error {
-	id := found.ImportResult.ID
-	if id == "" {
-		id = found.ConflictID
+// transfer gives an object to the owner of its row, and ends the shares that the row does not name. It is one
+// transaction, since a repeated import would find the right owner, and leave the shares.
+func (s *sender) transfer(ctx context.Context, r *row, id, formerOwner urn.ID) error {
+	scopes, _, err := s.sharesOf(ctx, id, formerOwner, s.scopeOf(r))
+	if err != nil {
+		return err
 	}
 
-	runner := actingAs(keyed{s, verbs.Random()}, found.OwnerID)
-	_, err := objects.Transfer.Call(ctx, runner, objects.TransferInput{ID: id, OwnerID: r.owner})
+	call := s.unsharing(id, formerOwner, scopes)
+	addItem(call, objects.Transfer.Operation, objects.TransferInput{ID: id, OwnerID: r.owner})
+	_, err = s.runner.Run(ctx, call)
 
-	return r.setMoved(err)
+	return err
+}
+
+// unsharing returns a batch in which the owner of an object ends some of its shares.
+func (s *sender) unsharing(id, owner urn.ID, scopes []urn.ID) *op.Call {
+	call := &op.Call{ActAs: owner, RequestID: s.id, IdempotencyKey: verbs.Random()}
+	for _, scope := range scopes {
+		addItem(call, tenancy.Unproject.Operation, tenancy.UnprojectInput{ID: scope, ObjectID: id})
+	}
+
+	return call
+}
+
+func addItem(call *op.Call, o *op.Operation, in any) {
+	input, _ := op.Marshal(in) // it has only texts
+	call.Items = append(call.Items, op.Item{Op: o.Name, Input: input})
 }
 
 // reshare replaces all shares of an object by the one of its row, in one transaction.
@@ -179,19 +215,11 @@ func (s *sender) reshare(ctx context.Context, r, found *row) error {
 		return nil
 	}
 
-	call := &op.Call{ActAs: r.owner, RequestID: s.id, IdempotencyKey: verbs.Random()}
-	add := func(o *op.Operation, in any) {
-		input, _ := op.Marshal(in) // it has only texts
-		call.Items = append(call.Items, op.Item{Op: o.Name, Input: input})
-	}
-
 	id := found.ImportResult.ID
-	for _, scope := range scopes {
-		add(tenancy.Unproject.Operation, tenancy.UnprojectInput{ID: scope, ObjectID: id})
-	}
-
+	call := s.unsharing(id, r.owner, scopes)
 	if scope := s.scopeOf(r); scope != "" {
-		add(tenancy.Project.Operation, tenancy.ProjectInput{ID: scope, ObjectID: id, Level: s.options.input.Level})
+		in := tenancy.ProjectInput{ID: scope, ObjectID: id, Level: s.options.input.Level}
+		addItem(call, tenancy.Project.Operation, in)
 	}
 
 	_, err = s.runner.Run(ctx, call)

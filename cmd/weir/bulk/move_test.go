@@ -102,3 +102,73 @@ func TestFailuresAndDryRunsKeepAnEarlierReport(t *testing.T) {
 	run(0, "n\n4")
 	equal(t, strings.Count(w.read("ids.csv"), "obj_"), 1)
 }
+
+func TestTransferEndsTheSharesThatTheRowDoesNotName(t *testing.T) {
+	t.Parallel()
+
+	w := newWorld(t)
+	host := &user{w: w, token: w.Host("shop")}
+	w.constrain(w.root, `{"type":"note","name":"n","paths":["data.n"],"per":"cluster"}`)
+	share := func(n int, scopes ...any) {
+		id := w.ann.createOfType("note", fmt.Sprintf(`{"n":%d}`, n))
+		for _, scope := range scopes {
+			w.Call(w.ann, "scope.project", `{"id":%q,"object_id":%q}`, scope, id)
+		}
+	}
+
+	own := w.Call(w.ann, "scope.create", `{"name":"Own"}`)["id"]
+	team := w.Call(w.bob, "scope.create", `{"name":"Team"}`)["id"]
+	member := w.Call(w.bob, "scope.add_member", `{"id":%q,"principal_id":"ann","role":"editor"}`, team)["id"]
+	w.Call(w.ann, "offer.accept", `{"id":%q}`, member)
+	share(1, own)
+	share(2, own, team)
+
+	flags := []string{"--key", "n", "--owner-from", "user", "--move"}
+	host.importText(0, "note", "n,user,text\n1,bob,draft\n1,bob,secret", flags...)
+	equal(t, w.ann.data("note"), `{"n":2}`)
+
+	host.importText(0, "note", fmt.Sprint("n,user,team\n2,bob,", team), append(flags, "--scope-from", "team")...)
+	equal(t, w.ann.data("note"), `{"n":2}`)
+	w.Call(w.bob, "scope.remove_member", `{"id":%q,"principal_id":"ann"}`, team)
+	equal(t, w.ann.data("note"), "")
+}
+
+func TestLastRowWithAKeyDecidesThePlace(t *testing.T) {
+	t.Parallel()
+
+	w := newWorld(t)
+	w.constrain(w.root, `{"type":"note","name":"n","paths":["data.n"],"per":"creator"}`)
+	a := w.Call(w.ann, "scope.create", `{"name":"A"}`)["id"]
+	b := w.Call(w.ann, "scope.create", `{"name":"B"}`)["id"]
+	flags := []string{"--key", "n", "--scope-from", "team", "--move"}
+
+	w.ann.importText(0, "note", fmt.Sprintf("n,team,text\n9,%s,x\n1,%s,old\n1,%[1]s,new", b, a), flags...)
+	out := w.ann.importText(0, "note", fmt.Sprintf("n,team,text\n1,%s,new", b), flags...)
+	testkit.Contains(t, out, "0 created, 1 unchanged\n")
+}
+
+func TestKeyedImportNeedsNoListOfShares(t *testing.T) {
+	t.Parallel()
+
+	w := newWorld(t)
+	w.constrain(w.root, `{"type":"note","name":"n","paths":["data.n"],"per":"creator"}`)
+	w.ann.createOfType("note", `{"n":1}`)
+	team := w.Call(w.ann, "scope.create", `{"name":"Team"}`)["id"]
+	key := w.Call(w.ann, "key.create", `{"id":"ann","name":"k","scopes":["object.*","scope.project"]}`)
+	limited := &user{w: w, token: fmt.Sprint(key["token"])}
+
+	file := fmt.Sprintf("n,team,text\n1,,a\n2,%s,old\n2,,new", team)
+	out := limited.importText(0, "note", file, "--key", "n", "--scope-from", "team")
+	testkit.Contains(t, out, "may not call scope.of_object", "1 created, 2 updated")
+	testkit.Contains(t, w.ann.data("note"), `{"n":2,"text":"new"}`)
+}
+
+func TestFailedRunWithoutFormerIDsKeepsTheEarlierOnes(t *testing.T) {
+	t.Parallel()
+
+	w := newWorld(t)
+	w.constrain(w.root, `{"type":"note","name":"n","paths":["data.n"],"per":"creator"}`)
+	w.ann.importText(0, "note", "n\n7", "--id-from", "n", "--report", w.path("ids.csv"))
+	w.ann.importText(1, "note", "n\n7\nx", "--key", "n", "--column", "n=:number", "--report", w.path("ids.csv"))
+	testkit.Contains(t, w.read("ids.csv"), "2,7,obj_")
+}

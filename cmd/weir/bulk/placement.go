@@ -26,6 +26,38 @@ func byPlacement(rows []*row) (groups [][]*row) {
 	return groups
 }
 
+// keyOrder keeps the rows with one key in the order of the file, which the calls of a round would change if the rows
+// have different placements.
+type keyOrder struct {
+	// isKeyUnknown reports whether any two rows can have the same key.
+	isKeyUnknown bool
+	admitted     map[string]placement
+	held         map[string]bool
+}
+
+func newKeyOrder(isKeyUnknown bool) *keyOrder {
+	return &keyOrder{isKeyUnknown: isKeyUnknown, admitted: map[string]placement{}, held: map[string]bool{}}
+}
+
+// isHeld reports whether an earlier row with the key of a row waits for the next round.
+func (o *keyOrder) isHeld(r *row) bool { return o.held[r.key] }
+
+// admit reports whether a row can be in the round.
+func (o *keyOrder) admit(r *row) bool {
+	if r.key == "" && !o.isKeyUnknown {
+		return true
+	}
+
+	if earlier, found := o.admitted[r.key]; found && earlier != r.placement {
+		o.held[r.key] = true
+		return false
+	}
+
+	o.admitted[r.key] = r.placement
+
+	return true
+}
+
 // refusesPlacement reports whether a call has failed for its owner or scope, so that calls with other ones can succeed.
 func (s *sender) refusesPlacement(f *fault.Fault) bool {
 	if f == nil || s.options.links.owner == "" && s.options.links.scope == "" {

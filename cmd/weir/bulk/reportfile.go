@@ -19,14 +19,14 @@ type reportFile struct {
 	earlierPath string
 	// earlier are its lines with an ID; nil if it is not a report.
 	earlier []outcome
-	// replaced reports for each of their IDs and former IDs whether a new line has it too.
-	replaced map[string]bool
+	// replaced reports for each of their pairs whether a new line has it too.
+	replaced map[idPair]bool
 	hasIDs   bool
 }
 
 // openReport starts a report. Without a path, it discards the lines.
 func openReport(c *cobra.Command, path string) (*reportFile, error) {
-	r := &reportFile{command: c, replaced: map[string]bool{}}
+	r := &reportFile{command: c, replaced: map[idPair]bool{}}
 	if path == "" {
 		return r, nil
 	}
@@ -57,8 +57,7 @@ func (r *reportFile) readEarlier(path string) bool {
 	err := readReport(r.command, absolute, func(line outcome) error {
 		if line.ID != "" {
 			r.earlier = append(r.earlier, line)
-			r.replaced[line.ID] = false
-			r.replaced[formerKey(line)] = false
+			r.replaced[pairOf(line)] = false
 		}
 
 		return nil
@@ -81,7 +80,10 @@ func isOutput(info os.FileInfo) bool {
 	return false
 }
 
-func formerKey(line outcome) string { return "former " + line.FormerID }
+// idPair is the link that a line records.
+type idPair struct{ formerID, id string }
+
+func pairOf(line outcome) idPair { return idPair{line.FormerID, line.ID} }
 
 func (r *reportFile) createBeside(path string) (_ *os.File, err error) {
 	if r.earlierPath, err = filepath.EvalSymlinks(path); err != nil {
@@ -101,10 +103,8 @@ func (r *reportFile) add(line outcome) error {
 
 	if line.ID != "" {
 		r.hasIDs = true
-		for _, key := range []string{line.ID, formerKey(line)} {
-			if _, isEarlier := r.replaced[key]; isEarlier {
-				r.replaced[key] = true
-			}
+		if _, isEarlier := r.replaced[pairOf(line)]; isEarlier {
+			r.replaced[pairOf(line)] = true
 		}
 	}
 
@@ -119,8 +119,7 @@ func (r *reportFile) close(isDryRun, hasFailed bool) (beside string, err error) 
 
 	keepsEarlier := isDryRun || (hasFailed && (!r.hasIDs || r.earlier == nil))
 	for _, line := range r.earlier {
-		isReplaced := r.replaced[line.ID] || (line.FormerID != "" && r.replaced[formerKey(line)])
-		if hasFailed && !keepsEarlier && !isReplaced && err == nil {
+		if hasFailed && !keepsEarlier && !r.replaced[pairOf(line)] && err == nil {
 			err = r.write(line)
 		}
 	}

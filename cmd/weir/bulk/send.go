@@ -53,6 +53,8 @@ type sender struct {
 	fresh atomic.Int64
 	// public is the public access of a scope that objects are shared into, if it has any.
 	public atomic.Pointer[tenancy.Public]
+	// cannotListShares reports whether the permission scopes of the caller have prevented that.
+	cannotListShares atomic.Bool
 	// findings come from all calls. They are printed once, and not for each row.
 	findings   []op.GuardFinding
 	findingsMu sync.Mutex
@@ -82,7 +84,7 @@ type row struct {
 	// index is the position of the record in the file. source is its data there, if links change them.
 	index  int
 	source []byte
-	// key has its values of --key, if rows can refer to each other. needs are the indexes of its missing targets.
+	// key has its values of --key, if rows can change their order. needs are the indexes of its missing targets.
 	key   string
 	needs []int
 	// isDeferred reports whether the row is completed after all batches.
@@ -130,7 +132,7 @@ func (s *sender) send(ctx context.Context, file *datafile.File, report func(*row
 	}
 
 	s.targets = &targets{results: map[int]targetResult{}, keys: map[string]bool{}}
-	if err := s.options.links.indexRows(file, s.options.objectType); err != nil {
+	if err := s.indexRows(file); err != nil {
 		return err
 	}
 
@@ -222,7 +224,7 @@ func (s *sender) batches(file *datafile.File, start func(*batch) error) error {
 			r.source = record.Data
 		}
 
-		if s.targets != nil {
+		if s.targets != nil || s.options.links.hasPlaces() {
 			r.key = s.plan.KeyValues(&record)
 		}
 
@@ -311,12 +313,13 @@ func (s *sender) nextRound(b *batch) (ready []*row) {
 	var blocked *object
 
 	waitingKeys := map[string]bool{}
+	order := newKeyOrder(s.options.input.Key != "" && !s.plan.KnowsKey())
 	for _, r := range b.rows {
 		if r.Status != "" || r.Parent != "" || r.object == blocked || r.object.isDeferred {
 			continue
 		}
 
-		waits := waitingKeys[r.key] || (s.targets != nil && s.targets.keys[r.key])
+		waits := waitingKeys[r.key] || order.isHeld(r) || (s.targets != nil && s.targets.keys[r.key])
 		waits = waits || (len(r.needs) > 0 && !s.targets.isDone(r.needs[0]))
 		if !waits && r.source != nil {
 			data, ok := s.link(r)
@@ -328,6 +331,7 @@ func (s *sender) nextRound(b *batch) (ready []*row) {
 			waits = len(r.needs) > 0
 		}
 
+		waits = waits || !order.admit(r)
 		if !waits {
 			ready = append(ready, r)
 		} else if r.key != "" {

@@ -50,6 +50,24 @@ func (t *targets) isDone(index int) bool {
 	return done
 }
 
+// anyRow is an importplan.RowID for callers that need no targets.
+func anyRow(int) (canon.Value, error) { return canon.Value{}, nil }
+
+// indexRows finds the rows that can be targets.
+func (s *sender) indexRows(file *datafile.File) error {
+	l := &s.options.links
+	if err := l.indexRows(file, s.options.objectType); err != nil || !l.hasPlaces() {
+		return err
+	}
+
+	return s.plan.IndexPlaces(func(record datafile.Record) importplan.Place {
+		r := &row{source: record.Data}
+		_, _ = l.apply(r, anyRow) // the row fails when it is sent
+
+		return importplan.Place{Owner: r.owner, Scope: r.scope}
+	})
+}
+
 // findTargets looks up the stored objects that rows name by their keys, as the owners of these rows.
 func (s *sender) findTargets(ctx context.Context, rows []*row) error {
 	if !s.plan.HasReferences() {
@@ -58,7 +76,6 @@ func (s *sender) findTargets(ctx context.Context, rows []*row) error {
 
 	var owners []urn.ID
 	byOwner := map[urn.ID][]canon.Value{}
-	anyRow := func(int) (canon.Value, error) { return canon.Value{}, nil }
 	for _, r := range rows {
 		if r.Status != "" {
 			continue
@@ -107,7 +124,7 @@ func (s *sender) link(r *row) (canon.Value, bool) {
 
 	data, err := s.options.links.apply(r, rowID)
 	if err == nil {
-		data, err = s.plan.Link(data, r.owner, rowID)
+		data, err = s.plan.Link(data, importplan.Place{Owner: r.owner, Scope: r.scope}, rowID)
 	}
 
 	if err != nil {

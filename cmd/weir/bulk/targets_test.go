@@ -118,3 +118,20 @@ func TestNodeOrdersRowsThatReferToEachOther(t *testing.T) {
 	equal(t, regexp.MustCompile(`row:\w+:`).ReplaceAllString(got, "#"), `10{"n":2}{"boss":"#1"}`)
 	testkit.Contains(t, parsed.Rows[2].Error, "no readable object")
 }
+
+func TestKeysPerCreatorFindTheTargetsOfTheSameOwner(t *testing.T) {
+	t.Parallel()
+
+	w := newWorld(t)
+	host := &user{w: w, token: w.Host("shop")}
+	w.Token("cem")
+	w.constrain(w.root, `{"type":"staff","name":"n","paths":["data.n"],"per":"creator"}`)
+	w.bob.createOfType("staff", `{"n":5,"name":"Stored"}`)
+
+	const file = "user,n,name,boss\nann,1,Ada,\nann,5,Al,1\nbob,1,Bo,\nbob,2,Bea,1\nbob,3,Ben,5\ncem,2,Cy,1"
+
+	out := host.importText(1, "staff", file, "--owner-from", "user", "--reference", "boss=staff:n")
+	testkit.Contains(t, out, "line 7: boss: rows of several other owners")
+	equal(t, w.ann.bosses("staff"), "Ada> Al>Ada")
+	equal(t, w.bob.bosses("staff"), "Bea>Bo Ben>Stored Bo> Stored>")
+}
