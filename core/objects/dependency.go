@@ -167,13 +167,14 @@ func (d *Dependency) Contribution(
 		return fmt.Sprintf("%q", d.query.SelectedIn(doc)), true
 	}
 
+	var references []byte
 	for text := range distinctTexts(d.query.SelectedIn(doc)) {
 		if onPage(urn.ID(text)) {
-			contribution += fmt.Sprintln(text, h.OwnerID == v.Caller.ID)
+			references = fmt.Appendln(references, text, h.OwnerID == v.Caller.ID)
 		}
 	}
 
-	return contribution, true
+	return string(references), true
 }
 
 // Reaches reports whether the caller gets an object if the list expands a reference to it, or steps through one.

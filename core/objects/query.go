@@ -83,7 +83,9 @@ func newQuery(v *op.View, in *ListInput) (*query, error) {
 		return nil, err
 	}
 
-	return q, q.Resolve(q.runSubquery)
+	err = q.Resolve(q.runSubquery)
+
+	return q, err
 }
 
 // parseQuery is newQuery without running the subqueries.

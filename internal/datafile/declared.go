@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 	"unicode"
+	"unicode/utf8"
 
 	"github.com/weir-store/weir/core/canon"
 )
@@ -137,7 +138,8 @@ func splitAmount(cell string) (digits, unit string) {
 
 	cell = strings.Replace(cell, "\u2212", "-", 1)
 	if at := strings.IndexFunc(cell, isUnit); at >= 0 {
-		sign := string([]rune(cell[at:])[0])
+		_, size := utf8.DecodeRuneInString(cell[at:])
+		sign := cell[at:][:size]
 		before := trimmed(cell[:at])
 		after := trimmed(cell[at+len(sign):])
 		if after == "" || strings.Trim(before, "+-") == "" {

@@ -57,7 +57,7 @@ func (c *Column) readTime(cell string) (string, error) {
 		found = writtenTime.FindStringSubmatch(withoutMonthName(cell))
 	}
 
-	if found == nil || (found[1] == "") != (c.details.Format == clockFormat) {
+	if len(found) == 0 || (found[1] == "") != (c.details.Format == clockFormat) {
 		return cell, nil
 	}
 
@@ -151,7 +151,7 @@ func lacksZone(cell string) bool {
 
 	found := writtenTime.FindStringSubmatch(cell)
 
-	return found != nil && found[4] == ""
+	return len(found) > 0 && found[4] == ""
 }
 
 // timeNote reports what the cells of a column of times leave open.

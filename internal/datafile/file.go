@@ -105,7 +105,8 @@ func Scan(content *io.SectionReader, o Options) (*File, error) {
 func ScanWithin(content *io.SectionReader, o Options, limits Limits) (*File, error) {
 	f := &File{options: o, text: &text{content: content, limits: limits}}
 	if f.text.isWorkbook() {
-		return f, f.scanWorkbook()
+		err := f.scanWorkbook()
+		return f, err
 	}
 
 	if err := f.detectEncoding(); err != nil {

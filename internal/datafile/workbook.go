@@ -198,7 +198,8 @@ func openWorkbook(content *io.SectionReader, limits Limits) (*workbook, error) {
 
 	switch {
 	case w.parts["xl/workbook.xml"] != nil:
-		return w, w.readOutline()
+		err := w.readOutline()
+		return w, err
 	case w.parts["xl/workbook.bin"] != nil:
 		return nil, errors.New("is an XLSB file; save it as XLSX, or save the sheet as CSV")
 	case w.parts["content.xml"] != nil:
@@ -209,7 +210,9 @@ func openWorkbook(content *io.SectionReader, limits Limits) (*workbook, error) {
 }
 
 func damagedWorkbook(err error) error {
-	return fmt.Errorf("is a damaged or incomplete workbook: %.200s; copy it again, or save the sheet as CSV", err)
+	cause := err.Error() // it can quote the file
+
+	return fmt.Errorf("is a damaged or incomplete workbook: %.200s; copy it again, or save the sheet as CSV", cause)
 }
 
 func (w *workbook) tooLarge() error {

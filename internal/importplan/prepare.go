@@ -102,7 +102,11 @@ func (d *Destination) Prepare(ctx context.Context, file *datafile.File, o Option
 		d.Note(note)
 	}
 
-	return p, p.suggestReferences(ctx, o.Translated)
+	if err := p.suggestReferences(ctx, o.Translated); err != nil {
+		return nil, err
+	}
+
+	return p, nil
 }
 
 // prepareTable returns the references that the names of the columns ask for.

@@ -34,7 +34,9 @@ func (s *store) examine(as urn.ID, in input) (e examined, err error) {
 		name = "object.count"
 	}
 
-	return e, s.try(s.t.Context(), as, op.Call{Op: name}, in, &e)
+	err = s.try(s.t.Context(), as, op.Call{Op: name}, in, &e)
+
+	return e, err
 }
 
 func newMusicStore(t *testing.T) *store {

@@ -44,7 +44,7 @@ const maxParallel = 16
 func importCommand(target *remote.Target, progress *terminal.Bar) *cobra.Command {
 	var o importOptions
 	c := &cobra.Command{
-		Use: "import FILE", Short: "Create objects from a CSV, XLSX or JSON file",
+		Use: "import FILE", Short: "Create objects from CSV, XLSX or JSON",
 		Long: "Import creates an object from each row of a CSV file or an XLSX workbook, or from each object of a JSON or\n" +
 			"JSON Lines file. It also reads the packages of weir export, with their versions. The format follows from the\n" +
 			"content; - reads the standard input.\n\n" +

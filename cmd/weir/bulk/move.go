@@ -85,7 +85,7 @@ func (s *sender) findUnmoved(ctx context.Context, rows []*row) error {
 			}
 		}
 
-		problem := ""
+		var problem string
 		switch {
 		case r.OwnerID != "" && r.owner != "":
 			problem = fmt.Sprintf("it still belongs to %s", r.OwnerID)

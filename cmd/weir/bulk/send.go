@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -281,7 +282,7 @@ func (s *sender) run(ctx context.Context, b *batch) error {
 			continue
 		}
 
-		if err := s.complete(ctx, r, fmt.Sprint(b.number), i); err != nil {
+		if err := s.complete(ctx, r, strconv.Itoa(b.number), i); err != nil {
 			return err
 		}
 	}

@@ -50,7 +50,9 @@ func (db *database) claim(ctx context.Context, tx pgx.Tx, objectType string, o o
 		return nil, err
 	case !exists:
 		t.state = tableState{objectType: objectType, origin: o, outdated: true}
-		return t, t.create(ctx, tx)
+		err := t.create(ctx, tx)
+
+		return t, err
 	case !marked:
 		return nil, db.foreignTable(t.name)
 	case state.objectType != objectType:

@@ -46,6 +46,8 @@ func TestSources(t *testing.T) {
 		Checks: setting.Checks{ScrubEvery: 24 * time.Hour, ScrubRate: 32 << 20, CompareEvery: 10 * time.Minute},
 		People: setting.People{Registration: "open", PasswordProfile: "classic", BreachFail: "open", MailTLS: "starttls", MailFrom: "weir@localhost"},
 	}
+
+	want.MaxStreams = 1000
 	want.Backups = setting.Backups{Every: 24 * time.Hour, Keep: 30 * 24 * time.Hour}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("settings (-want +got):\n%s", diff)

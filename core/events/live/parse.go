@@ -51,7 +51,7 @@ func parseList(v *op.View, parameters canon.Value) (*list, error) {
 	parameters.Members = slices.DeleteFunc(parameters.Members, func(m canon.Member) bool { return m.Name == "count" })
 	for i, m := range parameters.Members {
 		field, known := objects.List.Input.Field(m.Name)
-		if !known || m.Value.Kind != canon.String || field.Shape.Form == op.FormString {
+		if !known || m.Value.Kind != canon.String || field.Form == op.FormString {
 			continue
 		}
 

@@ -110,7 +110,7 @@ func (s *store) open(as op.Runner, call op.Call, in members) *stream {
 	st := &stream{}
 	var reading sync.WaitGroup
 	reading.Go(func() {
-		defer reply.Feed.Close()
+		defer func() { _ = reply.Feed.Close() }() // the stream has ended
 
 		for {
 			messages, err := reply.Feed.Next(s.t.Context())

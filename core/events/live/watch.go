@@ -124,6 +124,6 @@ func notice(v *op.View, changed Changed) (op.JSON, error) {
 
 	return op.Marshal(events.Event{
 		Type: ListsChanged, Time: v.Time, Revision: v.Revision(),
-		TargetType: op.EntityPrincipal, TargetID: v.Caller.ID, Data: new(op.JSON(data)),
+		TargetType: op.EntityPrincipal, TargetID: v.Caller.ID, Data: &data,
 	})
 }
