@@ -1,6 +1,8 @@
 package events
 
 import (
+	"slices"
+
 	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/feature"
@@ -8,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/secrets"
 	"github.com/weir-store/weir/core/secrets/reference"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/invitation"
 	"github.com/weir-store/weir/core/tenancy/tuple"
@@ -76,5 +79,44 @@ func aboutOffer(v *op.View, e *Event) bool {
 	case invitation.Entity:
 		return !access.Accepted(v, op.Read, op.Scope(e.ScopeID))
 	}
+	return false
+}
+
+// omitsNotice reports whether a stream with Accepted has no access.changed for an event, because the event can only
+// change what the caller reads by offers. With all_data, that also holds in an organization.
+func (in *StreamInput) omitsNotice(v *op.View, e *Event) bool {
+	if !in.Accepted || (!v.OmitsOffers() && !in.AllData) {
+		return false
+	}
+
+	before, after := around(v, e, func(past state.View) bool { return lacksConsent(past, v.Caller.ID, e) })
+
+	return before && after
+}
+
+// lacksConsent reports whether an event is about a grant or a group that has no accepted way to a principal in a state.
+func lacksConsent(past state.View, principal urn.ID, e *Event) bool {
+	joined := func(id urn.ID) bool {
+		return id == principal || slices.ContainsFunc(relation.Groups(past, principal), func(g relation.Group) bool {
+			return g.ID == id && !g.Offered
+		})
+	}
+
+	switch e.Entry.Entity {
+	case tenancy.EntityMembership:
+		m, ok := tenancy.FindMembership(past, e.TargetID)
+		return !ok || !m.IsAccepted(past, e.Time) || !joined(m.PrincipalID)
+	case tuple.Entity:
+		t, ok := tuple.Find(past, e.TargetID)
+		return !ok || !t.IsAccepted(past, e.Time) || !joined(t.SubjectID)
+	case relation.EntityRelationship:
+		r, ok := relation.Find(past, e.TargetID)
+		return !ok || !relation.IsAccepted(past, r.ParentID, r.Label, r.ChildID) || !joined(r.ChildID)
+	case op.EntityPrincipal:
+		return !joined(e.TargetID)
+	case consent.Entity:
+		return !joined(urn.ID(e.Fact(factReceiver)))
+	}
+
 	return false
 }

@@ -28,11 +28,16 @@ type StreamInput struct {
 	// These two are for clients that keep a list up to date.
 	AccessChanges bool `json:"access_changes,omitempty" op:"query,schema=2" doc:"also send the event access.changed, whatever the filters are, when your access may have changed by an event that you do not get"`
 	OutsideScope  bool `json:"outside_scope,omitempty" op:"query,schema=2" doc:"with scope_id or through: also send the events that the stream would have without each of them"`
+	// Accepted is for clients that list with the same option.
+	Accepted bool `json:"accepted,omitempty" op:"query,schema=5" doc:"omit the events that you see only by an offer, and access.changed for offers, unless the call names their scope or organization"`
 
 	AllData bool `json:"all_data,omitempty" op:"query,schema=5" doc:"also send the events about the objects of all owners from now on, without their actors and details; requires the permission data.read"`
 	// Lists is served by the package live.
 	Lists string `json:"lists,omitempty" op:"query,max=32768,schema=5" doc:"a JSON array with the parameters of up to 100 calls of object.list: send only the event lists.changed, when the first page of some of them may have changed; not with other parameters but cursor"`
 }
+
+// OmitsOffers implements op.OfferOmitter.
+func (in StreamInput) OmitsOffers() bool { return in.Accepted }
 
 // Stream sends the events that the caller may see as they happen.
 var Stream = op.NewFeed[StreamInput, Event](Ops, op.Spec[StreamInput, op.Raw]{
@@ -133,7 +138,7 @@ func (in *StreamInput) show(v *op.View, at streamPosition, e *Event) (Event, boo
 		return Show(v, e), true
 	case e.Sequence < at.opened:
 		return Event{}, false
-	case in.AccessChanges && (changesAccess(v, e, in.ScopeID) || in.changesTargets(v, e)):
+	case in.AccessChanges && ((changesAccess(v, e, in.ScopeID) && !in.omitsNotice(v, e)) || in.changesTargets(v, e)):
 		return accessNotice(v, e), true
 	case in.AllData:
 		return in.showAllData(v, e)

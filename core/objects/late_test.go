@@ -151,6 +151,27 @@ func TestCursorOfVisibleObjectsFindsLateOnes(t *testing.T) {
 		una access.visible {"limit":4,"cursor":"$next"} -> items.*.object_id=$two,$d`)
 }
 
+func TestCursorOfSharesFindsLateObjects(t *testing.T) {
+	t.Parallel()
+	s := newLateStore(t)
+
+	const share = `una scope.project {"id":"$team","object_id":"$%s"}`
+	s.createLate("una", 10, func() {
+		s.create(1, 2)
+		s.Play(`una scope.create {"name":"team"} team=id
+			una object.list {} one=items.0.id two=items.1.id`)
+		s.Play(fmt.Sprintf(share+"\n"+share, "one", "two"))
+		s.Play(`una scope.projections {"id":"$team","limit":1} next=next_cursor`)
+	})
+
+	s.Play(`una object.list {} a=items.0.id c=items.2.id`)
+	s.Play(fmt.Sprintf(share+"\n"+share, "a", "c"))
+	s.Play(`una scope.projections {"id":"$team","limit":1,"cursor":"$next"} next=next_cursor -> items.*.object_id=$a
+		una scope.projections {"id":"$team","cursor":"$next"} -> items.*.object_id=$c,$two
+		una scope.projections {"id":"$team","limit":3} next=next_cursor -> items.*.object_id=$a,$c,$one
+		una scope.projections {"id":"$team","cursor":"$next"} -> items.*.object_id=$two`)
+}
+
 func TestCursorsIgnoreHiddenLateObjects(t *testing.T) {
 	t.Parallel()
 	s := newLateStore(t)

@@ -2,7 +2,6 @@ package objects
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -13,51 +12,48 @@ import (
 // of p, and begins with the objects that were created behind that cursor, like List.
 func PageOfVisible[T any](
 	v *op.View, rights state.View, g op.ObjectQuery, p op.Paging, show func(urn.ID, op.Level) (T, bool),
-) (op.Page[T], error) {
-	position, returned, _ := strings.Cut(p.Cursor, dueSeparator)
-	if p.Cursor != "" && !urn.IsValid(urn.ID(position), urn.PrefixObject) {
-		return op.Page[T]{}, op.ForeignCursor()
+) (none op.Page[T], err error) {
+	if g.After, err = lastIDOf(p.Cursor); err != nil {
+		return none, err
 	}
 
-	g.After = urn.ID(position)
-	missed := visibleBehind(v, rights, g)
-	missed = slices.DeleteFunc(missed, func(o visibleLate) bool { return o.Due <= urn.ID(returned) })
+	walk := &lateWalk{levels: map[urn.ID]op.Level{}}
+	cursors := lateCursors{now: v.Now, listed: func(position urn.ID, rows []*lateRow) (map[urn.ID]bool, error) {
+		listed := map[urn.ID]bool{}
+		for id, level := range visibleBehind(v, rights, g, position, rows) {
+			listed[id] = true
+			walk.levels[id] = level
+		}
 
-	walk := &lateWalk{ObjectIterator: v.Authorizer.Visible(rights, g), missed: missed}
+		return listed, nil
+	}}
+
+	if walk.missed, err = cursors.missed(p.Cursor); err != nil {
+		return none, err
+	}
+
+	walk.ObjectIterator = v.Authorizer.Visible(rights, g)
 	defer walk.Close()
 
 	page := op.EagerPageOfObjects(walk, p, func(id urn.ID) (T, bool) { return show(id, walk.Level()) })
-	if i := slices.IndexFunc(missed, func(o visibleLate) bool { return o.ID == urn.ID(page.NextCursor) }); i >= 0 {
-		page.NextCursor = withDue(position, missed[i].lateRow)
-		return page, nil
+	if i := slices.IndexFunc(walk.missed, func(row *lateRow) bool { return row.ID == urn.ID(page.NextCursor) }); i >= 0 {
+		page.NextCursor = withDue(string(g.After), walk.missed[i])
 	}
 
-	g.After = urn.ID(page.NextCursor)
-	if behind := visibleBehind(v, rights, g); len(behind) > 0 {
-		page.NextCursor = withDue(string(g.After), behind[len(behind)-1].lateRow)
-	}
+	page.NextCursor, err = cursors.complete(page.NextCursor)
 
-	return page, nil
+	return page, err
 }
 
-// visibleLate is a late object with a principal's level on it.
-type visibleLate struct {
-	*lateRow
-	level op.Level
-}
-
-// visibleBehind returns the objects of lateAt that a query would have found before its position, oldest first.
-func visibleBehind(v *op.View, rights state.View, g op.ObjectQuery) (found []visibleLate) {
-	if g.After == "" || g.Reverse || g.ByType {
+// visibleBehind returns the levels on the objects that a query finds from the lowest of some rows up to a position.
+func visibleBehind(
+	v *op.View, rights state.View, g op.ObjectQuery, position urn.ID, rows []*lateRow,
+) map[urn.ID]op.Level {
+	if g.Reverse || g.ByType {
 		return nil
 	}
 
-	position := g.After
-	rows := lateAt(v.Now, position)
-	if len(rows) == 0 {
-		return nil
-	}
-
+	g.After = position
 	for _, row := range rows {
 		g.After = min(g.After, firstIDAt(millisOf(row.ID)))
 	}
@@ -71,19 +67,14 @@ func visibleBehind(v *op.View, rights state.View, g op.ObjectQuery) (found []vis
 		levels[walk.ID()] = walk.Level()
 	}
 
-	for _, row := range rows {
-		if level, visible := levels[row.ID]; visible {
-			found = append(found, visibleLate{row, level})
-		}
-	}
-
-	return found
+	return levels
 }
 
 // lateWalk returns some late objects, and then continues with an iterator.
 type lateWalk struct {
 	op.ObjectIterator
-	missed []visibleLate
+	missed []*lateRow
+	levels map[urn.ID]op.Level
 	// steps counts the calls of Next.
 	steps int
 }
@@ -104,7 +95,7 @@ func (w *lateWalk) ID() urn.ID {
 
 func (w *lateWalk) Level() op.Level {
 	if w.steps <= len(w.missed) {
-		return w.missed[w.steps-1].level
+		return w.levels[w.ID()]
 	}
 
 	return w.ObjectIterator.Level()

@@ -1,6 +1,8 @@
 package tenancy
 
 import (
+	"iter"
+
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
@@ -24,10 +26,9 @@ var Projections = op.NewQuery(Ops, op.Spec[ProjectionsInput, op.Page[Projection]
 	Summary: "List the objects that are shared into a scope.",
 	Route:   "GET /v1/scopes/{id}/projections",
 	Access:  op.May("list", op.Read, func(in ProjectionsInput) op.Target { return op.Scope(in.ID) }),
-	Faults:  []fault.Code{fault.PermissionDenied},
+	Faults:  []fault.Code{fault.PermissionDenied, fault.InvalidCursor},
 	Example: ProjectionsInput{ID: sample.Scope},
 	Result:  op.NewPage([]Projection{exampleProjection}, ""),
-	Cursor:  []string{urn.PrefixObject},
 }, func(v *op.View, in ProjectionsInput) (op.Page[Projection], error) {
 	none := op.Page[Projection]{}
 	if f := checkMember(v, in.ID, op.Read); f != nil {
@@ -37,12 +38,16 @@ var Projections = op.NewQuery(Ops, op.Spec[ProjectionsInput, op.Page[Projection]
 	if !ok {
 		return none, op.NotFound()
 	}
-	show := func(p *Projection) (Projection, bool) {
-		s := p.shown(v, scope)
-		return s, (s.Live() || (in.ActiveOnly != nil && !*in.ActiveOnly)) && !hiddenByRule(v, p.ObjectID)
-	}
-	rows := Shown(v, in.ID, urn.ID(in.Cursor))
-	return op.PageBy(rows, in.Paging, show, func(p *Projection) op.Cursor { return op.Cursor(p.ObjectID) }), nil
+
+	return objects.PageByID(v, in.Paging, objects.ListByID[*Projection, Projection]{
+		After:  func(object urn.ID) iter.Seq[*Projection] { return Shown(v, in.ID, object) },
+		Find:   func(object urn.ID) (*Projection, bool) { return projections.Get(v, projections.Key(in.ID, object)) },
+		Object: func(p *Projection) urn.ID { return p.ObjectID },
+		Show: func(p *Projection) (Projection, bool) {
+			s := p.shown(v, scope)
+			return s, (s.Live() || (in.ActiveOnly != nil && !*in.ActiveOnly)) && !hiddenByRule(v, p.ObjectID)
+		},
+	})
 })
 
 // MayListShares reports whether the caller can call Projections for a scope.

@@ -50,6 +50,11 @@ func (p *idPlace) check(o *op.Operation, earlier []entry.Item) *fault.Fault {
 		return badIDs("", fmt.Sprintf("ids has the key %.100q; write a JSON Pointer such as /data/invoice_id", p.pointer))
 	}
 
+	// With two spellings of one place, fill would copy its value for each.
+	if strings.Count(p.pointer, "~") != strings.Count(p.pointer, "~0")+strings.Count(p.pointer, "~1") {
+		return p.refuse("it has a ~ without 0 or 1; write ~0 for a ~ in a name, and ~1 for a /")
+	}
+
 	if !isInContent(o.Input, p.pointer) {
 		return p.refuse(`it is not within the content of %s, such as data or patch; for fields such as id, write `+
 			`{"$result": [%d, "id"]} in the input`, o.Name, p.index)
@@ -111,7 +116,8 @@ func fill(v canon.Value, places []idPlace) (canon.Value, *fault.Fault) {
 		name, n := descend(places)
 		value := valueIn(&filled, name, positions)
 		if value == nil {
-			return v, places[0].refuse("the list has no such item; put null in its place")
+			return v, places[0].refuse(
+				"the list has no such item; put null in its place, and write its index without leading zeros")
 		}
 
 		var f *fault.Fault
@@ -145,7 +151,7 @@ func descend(places []idPlace) (name string, n int) {
 func valueIn(v *canon.Value, name string, positions map[string]int) *canon.Value {
 	if v.Kind == canon.Array {
 		i, err := strconv.ParseUint(name, 10, 31)
-		if err != nil || int(i) >= len(v.Elems) {
+		if err != nil || int(i) >= len(v.Elems) || name != strconv.FormatUint(i, 10) {
 			return nil
 		}
 
