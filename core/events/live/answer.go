@@ -65,13 +65,14 @@ func (l *list) answer(of *op.View) (a answer) {
 
 		page, _ := out.(op.Page[objects.Object])
 		a, err = answerOf(page)
-		a.targets = *targets
 
 		return err
 	})
 	if err != nil {
-		return answer{}
+		a = answer{}
 	}
+
+	a.targets = *targets // also after an error, since their read policies count for the subqueries
 
 	return a
 }

@@ -194,7 +194,7 @@ func (c *change) addType(name string) { c.subjects = append(c.subjects, typeToke
 // withoutAccess are the entities on which no list of objects depends. A change of any other one counts as a change of
 // access.
 var withoutAccess = slices.Concat(withoutCredentials, []string{
-	"credential", "impersonation", "invitation", "join_token", "limit", "node", "plugin", "session",
+	"credential", "identifier", "impersonation", "invitation", "join_token", "limit", "node", "plugin", "session",
 })
 
 // withoutCredentials are the ones on which the right to keep a stream open does not depend either.

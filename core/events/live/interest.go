@@ -113,10 +113,11 @@ func (l *list) loadDependencies(v *op.View) {
 	through, _ := objects.ParseThrough(l.in.Through)
 	l.reachByID(v, through)
 
-	hasTargets := l.in.Expand != "" || slices.ContainsFunc(all, (*objects.Dependency).HasSteps)
+	hasSteps := slices.ContainsFunc(all, (*objects.Dependency).HasSteps)
+	hasTargets := l.in.Expand != "" || hasSteps
 	hasReferrers := slices.ContainsFunc(all, func(d *objects.Dependency) bool { return d.Use == objects.AsReferrers })
 	if hasTargets || hasReferrers {
-		l.loadPage(v, hasTargets)
+		l.loadPage(v, hasTargets, hasSteps)
 	}
 
 	for _, d := range all {
@@ -154,13 +155,15 @@ func isStrict(v *op.View, typ string) bool {
 }
 
 // loadPage runs the list for the objects of its page, and for the targets of its references.
-func (l *list) loadPage(v *op.View, hasTargets bool) {
+func (l *list) loadPage(v *op.View, hasTargets, hasSteps bool) {
 	var a answer
 	if !l.isBlind {
 		a = l.answer(v)
 	}
 
-	if slices.ContainsFunc(a.targets.types, func(typ string) bool { return isStrict(v, typ) }) {
+	// With public access, a target can be in any public scope, whose policy the list does not name.
+	mayBeStrict := hasSteps && v.PublicIn != "" && reads.HasScopePolicies(v.Now)
+	if mayBeStrict || slices.ContainsFunc(a.targets.types, func(typ string) bool { return isStrict(v, typ) }) {
 		l.isBlind = true
 		a = answer{}
 	}
