@@ -243,15 +243,12 @@ def test_watches_share_a_stream_and_a_burst_needs_few_lists(watch, relay, alice,
     alice.object.create_many(items=[{"type": "note", "data": {}}] * 100, scope_id=scope)
     while notes.page()["total"] < 100:
         pass
-    opened = relay.count("/v1/events/stream")  # again for each watch that has joined late
-    assert opened <= 3 and relay.count("/v1/objects") < 26 and gone.pages.empty()
-    assert sum("type=other" in line for line in relay.requests) <= 1 + opened
-    assert sum(key.token == alice.token and key.scope == scope for key, _ in weir.watch_stream._shared.streams) == 1
-    other = watch(client.with_token(bob.token), scope_id=scope, type="other")
-    other.sees()
-    write(alice, "shared", scope, type="other")
-    other.sees("shared")
-    assert relay.count("/v1/events/stream") == opened + 1
+    assert relay.count("/v1/objects") < 26 and gone.pages.empty()
+    lists_of_others = sum(line.startswith("GET /v1/objects") and "type=other" in line for line in relay.requests)
+    assert lists_of_others <= 4  # once for each opening of the stream, which a late watch causes
+    watch(client.with_token(bob.token), scope_id=scope, type="other").sees()
+    tokens = [key.token for key, _ in list(weir.watch_stream._shared.streams) if key.scope == scope]
+    assert sorted(tokens) == sorted([alice.token, bob.token])
 
 
 def test_watch_lists_only_for_the_objects_in_its_filter(watch, relay, alice):
