@@ -36,12 +36,17 @@ func TestPostgresMirrorFollows(t *testing.T) {
 
 	mirror := m.follow(m.reader.token, "--type", "note", "--type", "other")
 	m.awaitOutput(mirror, "note: 0 rows")
-	m.awaitOutput(m.follow(m.auditor.token, "--type", "note", "--all-data", "--schema", "everything"), " rows, ")
+	everything := m.follow(m.auditor.token, "--type", "note", "--all-data", "--schema", "everything")
+	m.awaitOutput(everything, " rows, ")
 
 	m.changeContent()
 	m.changeGrants()
 	m.changeScopesAndRules()
 	m.interrupt(mirror)
+
+	m.call(m.Root, "DELETE /v1/principals/"+m.auditor.id+"/permissions/data.read", "")
+	m.awaitOutput(everything, "were emptied")
+	m.expectSQL("SELECT outdated, (SELECT count(*) FROM everything.note) FROM everything.weir_mirror", "t|0")
 }
 
 func (m *followedNotes) members() string { return "/v1/scopes/" + m.team + "/members" }
@@ -172,6 +177,8 @@ func (m *followedNotes) interrupt(mirror *process.Node) {
 	if err := mirror.Wait(); err == nil {
 		m.t.Error("after the revocation of its key, the mirror has the status 0, want an error")
 	}
+
+	m.expectSQL("SELECT outdated, (SELECT count(*) FROM note) FROM weir_mirror WHERE table_name = 'note'", "t|2")
 }
 
 func TestPostgresMirrorFindsChangesWithoutEvents(t *testing.T) {

@@ -115,7 +115,7 @@ func mirrorIndexes(m *mirrorRig) {
 	first := m.create(m.Root, "/v1/objects", `{"type":"tag","data":{"a":"1","b":"1"}}`)
 	second := m.create(m.Root, "/v1/objects", `{"type":"tag","data":{"a":"2","b":"2"}}`)
 	m.copyOnce(0, m.Root, "--type", "tag")
-	m.expectSQL(`CREATE UNIQUE INDEX ON tag (a); CREATE INDEX ON tag (b)`, "")
+	m.expectSQL(`ALTER TABLE tag ADD UNIQUE (a) DEFERRABLE INITIALLY DEFERRED; CREATE INDEX ON tag (b)`, "")
 
 	var tooLong string
 	for len(tooLong) < 8000 {

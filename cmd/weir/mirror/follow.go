@@ -39,10 +39,8 @@ func (m *mirror) followUntilStopped(ctx context.Context) error {
 		switch {
 		case ctx.Err() != nil:
 			return nil
-		case !hasRun:
-			return err
-		case !isTemporary(err, opened):
-			m.report.stopped()
+		case !hasRun || !isTemporary(err, opened):
+			m.stop(ctx, err)
 			return err
 		}
 

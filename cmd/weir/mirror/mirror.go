@@ -26,6 +26,8 @@ type mirror struct {
 	// db is nil while there is no session. Then tables is empty, since only the stored states count.
 	db     *database
 	tables []*table
+	// claimed is the origin for which this run has last claimed the tables, or nil.
+	claimed *origin
 }
 
 // copyOnce compares each table once.
@@ -73,8 +75,7 @@ func (m *mirror) connect(ctx context.Context) (err error) {
 	}
 
 	for _, t := range m.tables {
-		// Two restores of one backup can have the same incarnation, so that the stream reports no gap.
-		if t.state.Revision > source.revision {
+		if !source.continues(t.state.Revision) {
 			t.forgetPosition()
 		}
 
@@ -128,6 +129,9 @@ func (m *mirror) claimTables(ctx context.Context) (err error) {
 		return nil
 	})
 	m.replace = false // it does not apply to a cluster that appears at the address later
+	if err == nil {
+		m.claimed = new(m.source.origin)
+	}
 
 	return err
 }
@@ -173,6 +177,11 @@ func (m *mirror) setLayout(ctx context.Context, tx pgx.Tx, t *table, l layout) e
 // after its last call of Weir: any later error ends the session, and the next one loads the stored states.
 func (m *mirror) change(ctx context.Context, tables []*table, write func(tx pgx.Tx) error) error {
 	return pgx.BeginFunc(ctx, m.db, func(tx pgx.Tx) error {
+		// At the commit, it would be too late to find the value that a user's constraint refuses.
+		if _, err := tx.Exec(ctx, "SET CONSTRAINTS ALL IMMEDIATE"); err != nil {
+			return err
+		}
+
 		if err := write(tx); err != nil {
 			return err
 		}

@@ -59,6 +59,8 @@ type source struct {
 	keyID urn.ID
 	// revision is the newest one in a reply.
 	revision uint64
+	// incarnation is 0 if the key may not ask for it.
+	incarnation uint64
 }
 
 // connectSource reads the credentials, and asks for the cluster and the caller.
@@ -81,6 +83,7 @@ func connectSource(ctx context.Context, target *remote.Target, allData bool) (*s
 		return nil, err
 	}
 
+	s.incarnation = cluster.Incarnation
 	s.origin = origin{
 		clusterID: cluster.ClusterID, principalID: string(me.ID), entryID: string(me.EntryID),
 		orgID: string(endpoint.Org), allData: allData,
@@ -88,6 +91,10 @@ func connectSource(ctx context.Context, target *remote.Target, allData bool) (*s
 
 	return s, nil
 }
+
+// continues reports whether the cluster certainly has the history that a table has followed up to a revision. Two
+// restores of one backup can have the same incarnation, so that the stream reports no gap.
+func (s *source) continues(revision uint64) bool { return s.incarnation == 1 && revision <= s.revision }
 
 // Run implements op.Runner. Its errors are a *failure.CallError, unlike the errors of the database.
 func (s *source) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {

@@ -29,7 +29,7 @@ type stream struct {
 // openStream returns the events that can change a list after a position, or from now on if that is empty. For other
 // events that change the caller's access, the node sends access.changed.
 func (s *source) openStream(ctx context.Context, after op.Cursor) (*stream, error) {
-	in := events.StreamInput{Cursor: after, AccessChanges: true, AllData: s.origin.allData}
+	in := events.StreamInput{Cursor: after, AccessChanges: true, Accepted: true, AllData: s.origin.allData}
 	in.Type = "object.*,contract.*"
 	if !s.origin.allData {
 		in.Type += ",projection.*,tuple.*"

@@ -1,0 +1,87 @@
+package mirror
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
+)
+
+// stop stores that the tables no longer follow, after a final error. Without data.read, a list with all_data has no
+// objects, so it then empties them.
+func (m *mirror) stop(ctx context.Context, cause error) {
+	if m.claimed == nil {
+		return
+	}
+
+	err := m.markOutdated(ctx)
+	if err == nil && m.allData && lacksReadData(cause) {
+		if err = m.empty(ctx); err == nil {
+			m.report.printLine("warning: the tables were emptied, because the caller has lost data.read")
+			return
+		}
+	}
+
+	if err != nil {
+		m.report.printLine("warning: the last update of the tables has failed: " + oneLine(explain(err).Error()))
+	}
+
+	m.report.stopped()
+}
+
+// lacksReadData reports whether a node has named data.read as the reason for a denial.
+func lacksReadData(err error) bool {
+	f, ok := fault.Of(err)
+
+	return ok && f.Code == fault.PermissionDenied &&
+		strings.Contains(fmt.Sprint(f.Member("missing_permissions")), string(op.ReadData))
+}
+
+// markOutdated loads the stored states first, because a failed transaction may have changed them in memory.
+func (m *mirror) markOutdated(ctx context.Context) (err error) {
+	if m.db == nil || m.db.IsClosed() {
+		if m.db, err = openDatabase(ctx, m.config, m.schema); err != nil {
+			return err
+		}
+	}
+
+	m.tables = nil
+
+	return pgx.BeginFunc(ctx, m.db, func(tx pgx.Tx) error {
+		for _, objectType := range m.objectTypes {
+			t, err := m.db.claim(ctx, tx, objectType, *m.claimed, false)
+			if err != nil {
+				return err
+			}
+
+			m.tables = append(m.tables, t)
+			t.invalidate()
+			if err := m.db.saveState(ctx, tx, t); err != nil {
+				return err
+			}
+		}
+
+		return nil
+	})
+}
+
+// empty deletes all rows. Unlike change, it leaves constraints deferred, since the tables can refer to each other.
+func (m *mirror) empty(ctx context.Context) error {
+	return pgx.BeginFunc(ctx, m.db, func(tx pgx.Tx) error {
+		for _, t := range m.tables {
+			if err := m.db.hold(ctx, tx, t); err != nil {
+				return err
+			}
+
+			if err := t.remove(ctx, tx, "true"); err != nil {
+				return err
+			}
+		}
+
+		return nil
+	})
+}
