@@ -113,7 +113,7 @@ func parseReference(contracts []*schemaWalk, option string) (wantedReference, er
 	return w, nil
 }
 
-// ranges are those of unique constraints, from the narrowest.
+// ranges are the ranges in which a key can be unique, from the narrowest.
 var ranges = []string{unique.PerCreator, unique.PerOrganization, unique.PerCluster}
 
 // newReference finds the key of the targets: a unique constraint with that name, or else a field.
