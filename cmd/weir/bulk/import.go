@@ -171,6 +171,13 @@ func (o *importOptions) run(c *cobra.Command, path string, target *remote.Target
 	}
 
 	progress.Clear()
+
+	return o.finish(c, target, s, r, err)
+}
+
+// finish closes the report and prints the result of an import. err is the error that has ended its sending.
+func (o *importOptions) finish(c *cobra.Command, target *remote.Target, s *sender, r *results, err error) error {
+	file := r.file
 	if s.cannotListShares.Load() {
 		r.note("the API key may not call scope.of_object, so objects that stay in other scopes are not all reported")
 	}
