@@ -37,9 +37,11 @@ func TestExpandFollowsSteps(t *testing.T) {
 	s.create(ann, "track", input{"album": album, "composer": artist})
 
 	for expand, want := range map[string][]urn.ID{
-		"data.album":                                         {album},
-		"data.album->data.title":                             {album},
-		"data.album -> data.artists -> data.name":            {artist, album},
+		"data.album":             {album},
+		"data.album->data.title": {album},
+
+		"data.album -> data.artists -> data.name": {artist, album},
+
 		"data.composer,data.album->data.artists->data.label": {label, artist, album},
 	} {
 		page := s.firstPage(ann, input{"type": "track", "expand": expand, "expand_fields": "data.name"})

@@ -156,7 +156,7 @@ func (f *feed) nextRound() <-chan struct{} {
 
 // sleep leaves it to the monitor to pass the changes that do not concern the feed, if it has a follower for that.
 func (f *feed) sleep() {
-	if f.follower == nil {
+	if f.follower == nil || f.part.Last {
 		return
 	}
 
