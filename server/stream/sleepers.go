@@ -111,6 +111,10 @@ func (s *sleepers) pass(v *op.View) (more bool) {
 
 // dispatch wakes the sleepers that the newest entries may concern.
 func (m *Monitor) dispatch(ctx context.Context) {
+	if m.sleepers.count() == 0 { // one that is added meanwhile requests another round
+		return
+	}
+
 	err := runner.Recover(func() error {
 		return m.config.Store.Newest(ctx, func(v op.View) error {
 			m.config.complete(&v)
