@@ -19,10 +19,13 @@ func PageOfVisible[T any](
 
 	walk := &lateWalk{levels: map[urn.ID]op.Level{}}
 	cursors := lateCursors{now: v.Now, listed: func(position urn.ID, rows []*lateRow) (map[urn.ID]bool, error) {
+		levels := visibleBehind(v, rights, g, position, rows)
 		listed := map[urn.ID]bool{}
-		for id, level := range visibleBehind(v, rights, g, position, rows) {
-			listed[id] = true
-			walk.levels[id] = level
+		for _, row := range rows {
+			if level, visible := levels[row.ID]; visible {
+				listed[row.ID] = true
+				walk.levels[row.ID] = level
+			}
 		}
 
 		return listed, nil
