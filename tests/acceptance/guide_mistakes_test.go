@@ -121,7 +121,8 @@ func TestMistakesInTheGuardsOfGuides(t *testing.T) {
 		}
 
 		script := strings.Join(commands.FindAllString(string(text), -1), "\n")
-		if !guardCommand.MatchString(script) || filepath.Base(page) == "postgresql.md" { // which needs a database
+		needsDatabase := filepath.Base(page) == "postgresql.md" || filepath.Base(page) == "sql.md"
+		if !guardCommand.MatchString(script) || needsDatabase {
 			continue
 		}
 
