@@ -36,7 +36,8 @@ type column struct {
 	gaps int
 	// lists reports that a row has a list.
 	lists bool
-	// spellings are the ways in which the rows write dates and times.
+	// spellings are the ways in which the rows write dates and times. They omit the elements of lists, because a cell
+	// of Class has arbitrary bytes, and can begin like a list.
 	spellings spellings
 	// spare reports that the column was loaded before any query needed it.
 	spare bool
@@ -118,7 +119,7 @@ func (b *columnBuilder) build() *column {
 		positions[number] = uint32(len(c.values))
 		c.values = append(binary.BigEndian.AppendUint16(c.values, uint16(len(v))), v...) // v has at most maxCell bytes
 		c.lists = c.lists || v.tag() == tagList || v.tag() == tagCut && v[1:].tag() == tagList
-		c.spellings |= v.spellings()
+		c.spellings |= v.spelling()
 		gaps = gaps || bytes.Equal(v, gapCell)
 	}
 

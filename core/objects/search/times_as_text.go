@@ -159,7 +159,7 @@ func (r *Run) checkBlock(p *part, source int) {
 		}
 
 		values := p.column(&r.plan.needs.columns[check.path])
-		if values.spellings&check.wrong == 0 {
+		if values.spellings&check.wrong == 0 && !values.lists {
 			continue
 		}
 
