@@ -77,7 +77,7 @@ func (s *erasureStore) playStep(p *scenarioStore, x step) error {
 		return nil
 	}
 
-	if x.op == op.Batch {
+	if x.op == op.Batch && x.as != "partner" {
 		items, f := wire.DecodeBatch([]byte(x.input))
 		if f != nil {
 			return f
