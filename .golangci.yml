@@ -118,6 +118,6 @@ issues:
   max-same-issues: 0
 
 run:
-  timeout: 30m # CI runs it at a low priority beside the tests
+  timeout: 80m # CI runs it at a low priority beside the tests
   concurrency: 2
   build-tags: [e2e]
