@@ -23,8 +23,9 @@ type answer struct {
 
 // targetLog implements objects.TargetLog. All that it contains follows from content that the caller reads.
 type targetLog struct {
-	// found and missing have the IDs, with one more than maxReferences if there are further ones.
+	// found and missing have the IDs, with one more than limit if there are further ones.
 	found, missing map[urn.ID]bool
+	limit          int
 	// types are the types of all that were found.
 	types []string
 }
@@ -36,7 +37,7 @@ func (t *targetLog) NoteTarget(id urn.ID, typ string) {
 		ids = t.found
 	}
 
-	if len(ids) <= maxReferences {
+	if len(ids) <= t.limit {
 		ids[id] = true
 	}
 
@@ -52,7 +53,7 @@ func (l *list) answer(of *op.View) (a answer) {
 		return answer{}
 	}
 
-	targets := &targetLog{found: map[urn.ID]bool{}, missing: map[urn.ID]bool{}}
+	targets := &targetLog{found: map[urn.ID]bool{}, missing: map[urn.ID]bool{}, limit: l.limit(maxReferences)}
 	logging := *v
 	logging.Services = maps.Clone(v.Services)
 	op.Provide[objects.TargetLog](logging.Services, targets)

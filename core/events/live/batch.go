@@ -23,6 +23,10 @@ import (
 // batchEntries is the number of audit entries in a Batch.
 const batchEntries = 500
 
+// maxOpenedBytes is the content after which a Batch opens no further object, since all streams wait for it. The streams
+// that a further object may concern then read it in their tenants' turns.
+const maxOpenedBytes = 4 << 20
+
 // Batch has the changes of some consecutive audit entries. All streams of a node can share one, so that the entries and
 // their objects are read once. It is valid as long as its view, and not safe for concurrent use.
 type Batch struct {
@@ -34,6 +38,8 @@ type Batch struct {
 
 	v       *op.View
 	changes []*change
+	// opened is the size of the content that its objects have opened.
+	opened int
 }
 
 // change is an audit entry, or one of the changes that it lists.
@@ -173,7 +179,7 @@ func (b *Batch) describeRule(c *change) {
 // a draft.
 func (b *Batch) addObject(c *change, id urn.ID) {
 	if h, ok := objects.Find(b.v.Now, id); ok && h.ID == id {
-		c.objects = append(c.objects, newChangedObject(b.v, c.Revision, h))
+		c.objects = append(c.objects, newChangedObject(b, c.Revision, h))
 		b.addObject(c, h.ParentID)
 		b.addObject(c, h.OriginalID)
 	}

@@ -17,10 +17,15 @@ import (
 
 // These limit the memory of a list. Beyond them, more changes concern it.
 const (
-	maxScopes        = 1000
+	maxScopes = 1000
+	// A stream with more than fullLists lists divides these two among them.
 	maxReferences    = 2000
 	maxSubqueryBytes = 128 << 10
+	fullLists        = 5
 )
+
+// limit returns the part of maxReferences or maxSubqueryBytes that the list gets.
+func (l *list) limit(most int) int { return most * fullLists / max(l.siblings, fullLists) }
 
 // caller has the tokens of a caller in one state, which its lists share.
 type caller struct {
@@ -137,7 +142,7 @@ func (l *list) loadDependencies(v *op.View) {
 	}
 
 	// A filter without the values of its subqueries only matches more.
-	_ = runQuery(v, func(v *op.View) error { return all[0].Resolve(v, maxSubqueryBytes) })
+	_ = runQuery(v, func(v *op.View) error { return all[0].Resolve(v, l.limit(maxSubqueryBytes)) })
 
 	l.reached = l.reached.sorted()
 	l.links = l.links.sorted()
@@ -176,11 +181,11 @@ func (l *list) loadPage(v *op.View, hasTargets, hasSteps bool) {
 	l.reachByID(v, slices.Sorted(maps.Keys(a.targets.found)))
 	l.reachByID(v, slices.Sorted(maps.Keys(a.targets.missing)))
 
-	if (hasTargets && l.isOpen) || len(a.targets.missing) > maxReferences {
+	if (hasTargets && l.isOpen) || len(a.targets.missing) > l.limit(maxReferences) {
 		l.reachedTypes = append(l.reachedTypes, anyType)
 	}
 
-	if len(a.targets.found) > maxReferences {
+	if len(a.targets.found) > l.limit(maxReferences) {
 		for _, typ := range a.targets.types {
 			l.reachedTypes = append(l.reachedTypes, withTargetType(v, typ)...)
 		}

@@ -19,6 +19,8 @@ type list struct {
 	in objects.ListInput
 	// counts reports that its page has a total.
 	counts bool
+	// siblings is the number of lists in its stream.
+	siblings int
 
 	// revision is the one at which the interest was computed. Earlier changes are reported, or did not matter.
 	revision uint64

@@ -6,7 +6,6 @@ import (
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/search"
-	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/registry/contract"
 	"github.com/weir-store/weir/core/rules"
 	"github.com/weir-store/weir/core/rules/redaction"
@@ -20,7 +19,7 @@ type changedObject struct {
 	// token and typ are the tokens of its ID and of its type.
 	token, typ token
 
-	v        *op.View
+	batch    *Batch
 	revision uint64
 	header   *objects.Header
 	held     *holders
@@ -32,7 +31,7 @@ type content struct {
 	// sides has the object before and after the revision, as far as it exists. size is the length of their data.
 	sides []*search.Document
 	size  int
-	// isGone reports that the data of a side are not available.
+	// isGone reports that the data of a side are not available, or that the batch has opened too much content.
 	isGone bool
 	// references are the IDs of objects anywhere in the data.
 	references tokens
@@ -42,14 +41,14 @@ type content struct {
 	values map[token]*bitset
 }
 
-func newChangedObject(v *op.View, revision uint64, h *objects.Header) *changedObject {
-	return &changedObject{id: h.ID, token: tokenOf(h.ID), typ: typeToken(h.Type), v: v, revision: revision, header: h}
+func newChangedObject(b *Batch, revision uint64, h *objects.Header) *changedObject {
+	return &changedObject{id: h.ID, token: tokenOf(h.ID), typ: typeToken(h.Type), batch: b, revision: revision, header: h}
 }
 
 // eachSide calls fn with the states before and after the revision in which the object exists.
 func (o *changedObject) eachSide(fn func(side state.View, h *objects.Header)) {
 	for _, revision := range []uint64{o.revision - 1, o.revision} {
-		o.v.AtRevision(revision, func(side state.View) {
+		o.batch.v.AtRevision(revision, func(side state.View) {
 			if h, ok := objects.Find(side, o.id); ok {
 				fn(side, h)
 			}
@@ -74,9 +73,14 @@ func (o *changedObject) open() *content {
 		return o.content
 	}
 
+	if o.batch.opened > maxOpenedBytes {
+		o.content = &content{isGone: true}
+		return o.content
+	}
+
 	c := &content{values: map[token]*bitset{}}
 	o.eachSide(func(_ state.View, h *objects.Header) {
-		d := h.WholeDocument(o.v)
+		d := h.WholeDocument(o.batch.v)
 		c.sides = append(c.sides, d)
 		c.size += len(d.Data)
 		c.isGone = c.isGone || d.Data == nil
@@ -84,20 +88,21 @@ func (o *changedObject) open() *content {
 	})
 
 	c.references = c.references.sorted()
+	o.batch.opened += c.size
 
-	redactions := rules.LoadRedactions(o.v.Now)
+	redactions := rules.LoadRedactions(o.batch.v.Now)
 	hiding := rulesOf(redactions, rules.TargetScope, o.holders().scopes...)
 	hiding = append(hiding, rulesOf(redactions, rules.TargetScope, o.header.OrgID)...)
 	hiding = append(hiding, rulesOf(redactions, rules.TargetEnvironment, o.header.EnvironmentID())...)
 	hiding = append(hiding, rulesOf(redactions, rules.TargetObject, o.id)...)
 	hiding = append(hiding, redactions.BoundTo(rules.TargetObjectType, o.header.Type)...)
-	c.mask = widestMask(o.v.Now, o.header.Type, hiding)
+	c.mask = widestMask(o.batch.v.Now, o.header.Type, hiding)
 	o.content = c
 
 	return c
 }
 
-// valuesAt returns the values of both sides at a path, which has a token.
+// valuesAt returns the values of both sides at a path, which has a token. A hidden path can have any value.
 func (o *changedObject) valuesAt(path search.Path, name token) *bitset {
 	const maxWork = 1 << 20 // bytes for all paths; the filters of the streams have budgets of their own
 
@@ -106,7 +111,7 @@ func (o *changedObject) valuesAt(path search.Path, name token) *bitset {
 		return c.values[name]
 	}
 
-	if c.isGone || len(c.values)*(c.size+256) > maxWork {
+	if c.isGone || path.MayBeHidden(c.mask) || len(c.values)*(c.size+256) > maxWork {
 		return &fullBitset
 	}
 

@@ -36,6 +36,7 @@ func parseLists(v *op.View, text string) ([]*list, error) {
 			return nil, err
 		}
 
+		l.siblings = len(lists)
 		lists[i] = l
 	}
 

@@ -99,7 +99,7 @@ func (i *interest) summarize(s *Summary) {
 			c.holders.add(i.caller.reach.holders...)
 		}
 
-		if path, values := d.Equality(); path != nil && !i.inBranch {
+		if path, values := d.Equality(); path != nil && !i.inBranch && !path.MayBeHidden(d.mask) {
 			c.path = path
 			c.pathToken = hash(path.String())
 			c.values.addValues(values)

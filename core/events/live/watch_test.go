@@ -2,10 +2,12 @@ package live_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/weir-store/weir/core/events/live"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
@@ -71,8 +73,8 @@ func TestUnrelatedWritesWakeNoStream(t *testing.T) {
 			b.admit(id)
 			streams = append(streams, b.open(user, op.Call{}, members{"type": "object.*", "target_type": "vote"}), b.watch(user,
 				`{"type":"idea","filter":"data.status != 'done'"}`,
-				`{"type":"idea","search":"open","order":"-referrers(vote:data.idea)"}`,
-				`{"type":"idea","filter":"data.salary > 5 AND data.author->data.name = 'Bob'"}`,
+				`{"type":"idea","search":"open","search_in":"data.status","order":"-referrers(vote:data.idea)"}`,
+				`{"type":"idea","filter":"data.rank > 5 AND data.author->data.name = 'Bob'"}`,
 				`{"type":"idea","filter":"id IN (SELECT data.idea FROM vote OWNED)"}`,
 				fmt.Sprintf(`{"type":"idea","scope_id":%q,"filter":"data.status = 'open'",`+
 					`"expand":"data.author","referrers":"mark:data.idea"}`, b.scope),
@@ -106,6 +108,60 @@ func TestUnrelatedWritesWakeNoStream(t *testing.T) {
 		}
 
 		b.expect(streams[1], "a change of an included object", 4)
+	})
+}
+
+// If a wake-up depended on a hidden value, a reader could find that value by measuring the work of the node.
+func TestHiddenValuesRuleOutNoStream(t *testing.T) {
+	const watchers = 20
+
+	for _, target := range []string{"object_type", "principal"} {
+		for _, list := range []string{`"filter":"data.salary = 7"`, `"filter":"data.salary > 5"`, `"search":"seven"`} {
+			t.Run(target+" "+list, func(t *testing.T) {
+				withBoard(t, func(b *board) {
+					idea := b.create("idea", `{"salary":1}`)
+					b.hide("salary", target, map[string]string{"object_type": "idea", "principal": "bob"}[target])
+
+					for range watchers {
+						b.watch(b.bob, `{"type":"idea",`+list+`}`)
+					}
+
+					if n := b.opened(func() { b.update(idea, `{"salary":2}`) }); n < watchers {
+						b.t.Errorf("a hidden value that does not match has opened %d states, want one for each watcher", n)
+					}
+				})
+			})
+		}
+	}
+}
+
+func TestObjectsBeyondTheContentOfABatch(t *testing.T) {
+	withBoard(t, func(b *board) {
+		st := b.watch(b.bob, `{"type":"idea","filter":"data.n = 1"}`, `{"type":"idea","filter":"data.n = 2"}`)
+
+		for range 10 { // virtual time stands still, so one round reads most of them
+			b.create("idea", `{"n":0,"text":%q}`, strings.Repeat("x", 700<<10))
+		}
+
+		b.create("idea", `{"n":2}`)
+		b.expect(st, "a match after large objects", 1)
+	})
+}
+
+func TestManyListsShareTheLimitOfTargets(t *testing.T) {
+	withBoard(t, func(b *board) {
+		var authors []string
+		for range 110 {
+			authors = append(authors, b.create("author", `{"n":0}`))
+		}
+
+		b.create("idea", `{"authors":["%s"]}`, strings.Join(authors, `","`))
+		lists := slices.Repeat([]string{`{"type":"memo"}`}, live.MaxLists)
+		lists[3] = `{"type":"idea","filter":"data.authors->data.n = 1"}`
+		st := b.watch(b.bob, lists...)
+
+		b.update(authors[len(authors)-1], `{"n":1}`)
+		b.expect(st, "a write by which the last target matches", 3)
 	})
 }
 

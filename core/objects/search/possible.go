@@ -10,7 +10,8 @@ import (
 func (q *Query) Subqueries() []*Subquery { return q.subqueries }
 
 // MayMatch returns false only if the filter or the search rejects an object, whichever parts of some masks apply to its
-// reader. A condition with a step, or with a subquery that has not run, can have any result.
+// reader. A condition with a step, or with a subquery that has not run, can have any result. So can one on content that
+// a mask may hide, since the reader could otherwise measure that content by the work that follows.
 func (q *Query) MayMatch(d *Document, masks ...*redaction.Mask) bool {
 	row := cells{values: make([]Value, len(q.paths)), derived: q.derived}
 	for i, p := range q.paths {
@@ -21,8 +22,7 @@ func (q *Query) MayMatch(d *Document, masks ...*redaction.Mask) bool {
 		return false
 	}
 
-	excludes := slices.ContainsFunc(q.terms, func(t term) bool { return t.excluded })
-	if !q.searches || (excludes && slices.ContainsFunc(masks, q.IsAffectedBy)) {
+	if !q.searches || slices.ContainsFunc(masks, q.searchesThrough) {
 		return true
 	}
 
@@ -65,22 +65,17 @@ func (q *Query) possibleComparison(c *condition, row *cells, masks []*redaction.
 		return unknown
 	}
 
-	result := c.evalComparison(row)
-	if !mayBeHidden(q.paths[c.path], masks) && !mayBeHidden(q.paths[other], masks) {
-		return result
-	}
-
-	// A mask only removes values, which can satisfy no comparison except one with null.
-	if c.comparesPaths || (c.op != like && slices.ContainsFunc(c.values, func(v Value) bool { return !v.Scalar() })) {
+	if q.paths[c.path].MayBeHidden(masks...) || q.paths[other].MayBeHidden(masks...) {
 		return unknown
 	}
 
-	return min(result, unknown)
+	return c.evalComparison(row)
 }
 
 func (q *Query) stepsAt(path int) bool { return q.isDerived(path) && len(q.derived[path].steps) > 0 }
 
-func mayBeHidden(p Path, masks []*redaction.Mask) bool {
+// MayBeHidden reports whether the value at the path can contain content that one of some masks hides.
+func (p Path) MayBeHidden(masks ...*redaction.Mask) bool {
 	return p.InData() && slices.ContainsFunc(masks, func(m *redaction.Mask) bool { return m.Affects(p[1:]) })
 }
 
@@ -96,8 +91,8 @@ func (q *Query) SelectedIn(d *Document) []Value {
 
 // Equality returns a path at which each match has one of some scalars, whatever is hidden; nil if there is none.
 func (q *Query) Equality() (Path, []Value) {
-	for _, c := range q.filter.appendConjuncts(nil) {
-		isLiteral := !c.comparesPaths && !q.isDerived(c.path) && (!c.hasSubquery || len(q.subqueries) == 0)
+	for _, c := range q.storedConjuncts() {
+		isLiteral := !c.hasSubquery || len(q.subqueries) == 0
 		hasNull := slices.ContainsFunc(c.values, func(v Value) bool { return !v.Scalar() })
 		if (c.op == equal || c.op == in) && isLiteral && !hasNull {
 			return q.paths[c.path], c.values

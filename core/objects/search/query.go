@@ -144,9 +144,16 @@ func (q *Query) Use(property string) int { return q.use(Path{property}) }
 
 // IsAffectedBy reports whether the query can look at content that a mask hides.
 func (q *Query) IsAffectedBy(mask *redaction.Mask) bool {
-	affected := func(p Path) bool { return p.InData() && mask.Affects(p[1:]) }
-	searchesAll := mask != nil && len(q.terms) > 0 && len(q.searchIn) == 0
-	return searchesAll || slices.ContainsFunc(q.paths, affected) || slices.ContainsFunc(q.searchIn, affected)
+	return q.searchesThrough(mask) || slices.ContainsFunc(q.paths, func(p Path) bool { return p.MayBeHidden(mask) })
+}
+
+// searchesThrough reports whether the search can look at content that a mask hides.
+func (q *Query) searchesThrough(mask *redaction.Mask) bool {
+	if len(q.searchIn) == 0 {
+		return mask != nil && len(q.terms) > 0
+	}
+
+	return slices.ContainsFunc(q.searchIn, func(p Path) bool { return p.MayBeHidden(mask) })
 }
 
 // sortBytes is the number of bytes of a text that decide its order.
