@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/objects/search"
 	"github.com/weir-store/weir/core/objects/unique"
+	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/datafile"
 )
 
@@ -209,20 +210,32 @@ type keyAt struct {
 }
 
 // RepeatedKeys calls found with each row whose key occurs in an earlier row. The store cannot see that across the batches of a dry run.
-func (p *Plan) RepeatedKeys(found func(line, earlier int)) error {
+// ownerOf, unless nil, returns the owner of a row, since a key per creator can repeat among owners.
+func (p *Plan) RepeatedKeys(ownerOf func(datafile.Record) urn.ID, found func(line, earlier int)) error {
 	hashes, seed := make([]keyAt, 0, p.file.Count), maphash.MakeSeed()
 	err := p.file.Each(func(record datafile.Record) error {
-		if values := p.keyOf(&record).values(record.Data); values != nil {
-			hashes = append(hashes, keyAt{maphash.Bytes(seed, values), record.Line})
+		k := p.keyOf(&record)
+		values := k.values(record.Data)
+		if values == nil {
+			return nil
 		}
+
+		if ownerOf != nil && k.Per == unique.PerCreator {
+			values = append(values, ownerOf(record)...)
+		}
+
+		hashes = append(hashes, keyAt{maphash.Bytes(seed, values), record.Line})
+
 		return nil
 	})
+
 	slices.SortFunc(hashes, func(a, b keyAt) int { return cmp.Or(cmp.Compare(a.hash, b.hash), a.line-b.line) })
 	for i := 1; i < len(hashes); i++ {
 		if hashes[i].hash == hashes[i-1].hash {
 			found(hashes[i].line, hashes[i-1].line)
 		}
 	}
+
 	return err
 }
 

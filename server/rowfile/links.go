@@ -40,7 +40,7 @@ func (p *parser) linkRows(ctx context.Context, plan *importplan.Plan) error {
 	}
 
 	if p.in.Key != "" {
-		if err := plan.RepeatedKeys(l.keepOrder); err != nil {
+		if err := plan.RepeatedKeys(nil, l.keepOrder); err != nil {
 			return err
 		}
 	}

@@ -192,7 +192,7 @@ func (p *parser) parse(ctx context.Context, content *io.SectionReader) error {
 	if p.in.Key == "" {
 		return nil
 	}
-	return plan.RepeatedKeys(p.markRepetition)
+	return plan.RepeatedKeys(nil, p.markRepetition)
 }
 
 // reserve waits for the room for all rows, with texts of a size.

@@ -182,10 +182,14 @@ func (o *importOptions) finish(c *cobra.Command, target *remote.Target, s *sende
 		r.note("the API key may not call scope.of_object, so objects that stay in other scopes are not all reported")
 	}
 
+	if warning := o.links.rows.warning(); warning != "" {
+		r.print(warning)
+	}
+
 	verbs.NotePublic(c, s.public.Load())
 	verbs.WarnOf(c, &s.findings)
 	if err == nil && o.input.DryRun && o.input.Key != "" {
-		err = r.findRepeatedKeys(o.input.Key)
+		err = r.findRepeatedKeys(o.input.Key, &o.links)
 	}
 
 	if err = cmp.Or(err, r.closeReport(err)); err != nil {

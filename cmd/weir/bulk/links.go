@@ -26,8 +26,8 @@ type links struct {
 	translations []translation
 	// imported has the new IDs of this import by their former ones; nil unless a translation needs them.
 	imported map[string]string
-	// rows has the index of the first record with each former ID, if imported is set.
-	rows map[string]int
+	// rows finds the records by their former IDs, if imported is set.
+	rows *formerRows
 	// aside are the paths that the rows have only for id, owner and scope.
 	aside [][]string
 }
@@ -168,25 +168,16 @@ func (l *links) formerID(record *datafile.Record) string {
 	return asFormerID(cellText(datafile.Lookup(data, memberPath(l.id))))
 }
 
-// indexRows finds the former IDs of the records that will be imported, so that a row can refer to a later one.
-func (l *links) indexRows(file *datafile.File, only string) error {
-	if l.imported == nil {
-		return nil
+// placeOf returns the owner and the scope of a record.
+func (l *links) placeOf(record datafile.Record) importplan.Place {
+	if !l.hasPlaces() {
+		return importplan.Place{}
 	}
 
-	l.rows = map[string]int{}
-	index := -1
+	r := &row{source: record.Data}
+	_, _ = l.apply(r, anyRow) // the row fails when it is sent
 
-	return file.Each(func(record datafile.Record) error {
-		index++
-		id := l.formerID(&record)
-		isSkipped := record.Parent != "" || (only != "" && record.Type != "" && canon.NormalizeText(record.Type) != only)
-		if _, isKnown := l.rows[id]; !isKnown && !isSkipped {
-			l.rows[id] = index
-		}
-
-		return nil
-	})
+	return importplan.Place{Owner: r.owner, Scope: r.scope}
 }
 
 // paths returns the paths that have translations.
@@ -201,8 +192,10 @@ func (l *links) paths() (paths [][]string) {
 // apply returns the data of a row with translated IDs, and moves its owner and its scope out of the data.
 func (l *links) apply(r *row, rowID importplan.RowID) (data canon.Value, err error) {
 	data, _ = canon.Parse(r.source) // it is canonical
+	place := l.formerPlaceOf(data)
+
 	for _, t := range l.translations {
-		newID := func(former canon.Value) (canon.Value, error) { return l.newID(&t, former, rowID) }
+		newID := func(former canon.Value) (canon.Value, error) { return l.newID(&t, former, place, rowID) }
 		if data, err = datafile.Replace(data, t.path, newID); err != nil {
 			return data, fmt.Errorf("%s: %w", datafile.Name(t.path), err)
 		}
@@ -237,13 +230,21 @@ func (l *links) apply(r *row, rowID importplan.RowID) (data canon.Value, err err
 }
 
 // newID returns the new ID for a former one. Null and an empty text become null.
-func (l *links) newID(t *translation, former canon.Value, rowID importplan.RowID) (canon.Value, error) {
+func (l *links) newID(t *translation, former canon.Value, at formerPlace, rowID importplan.RowID) (canon.Value, error) {
 	text := asFormerID(cellText(former))
 	id, known := t.ids[text]
-	index, isRow := l.rows[text]
+
+	var index int
+	var isRow, isChosen bool
+	if t.report == "" && l.rows != nil {
+		index, isRow, isChosen = l.rows.find(text, at)
+	}
+
 	switch {
 	case text == "":
 		return canon.Value{}, nil
+	case isChosen:
+		return rowID(index)
 	case known && id == "": // a dry run has no ID for the target
 		return canon.Value{}, nil
 	case known:

@@ -13,6 +13,7 @@ import (
 	"github.com/weir-store/weir/cmd/weir/terminal"
 	"github.com/weir-store/weir/core/objects/portable"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/datafile"
 	"github.com/weir-store/weir/internal/importplan"
 )
@@ -130,8 +131,10 @@ func (r *results) add(x *row) error {
 }
 
 // findRepeatedKeys counts the rows whose key occurs in an earlier row, and warns of the first ones.
-func (r *results) findRepeatedKeys(key string) error {
-	return r.plan.RepeatedKeys(func(line, earlier int) {
+func (r *results) findRepeatedKeys(key string, l *links) error {
+	ownerOf := func(record datafile.Record) urn.ID { return l.placeOf(record).Owner }
+
+	return r.plan.RepeatedKeys(ownerOf, func(line, earlier int) {
 		r.RepeatedKeys++
 		if r.RepeatedKeys <= maxPrinted {
 			r.print(fmt.Sprintf("warning: line %d: the key %s occurs twice; the row will be merged into the object of line %d", line, key, earlier))

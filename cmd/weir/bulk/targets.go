@@ -60,12 +60,7 @@ func (s *sender) indexRows(file *datafile.File) error {
 		return err
 	}
 
-	return s.plan.IndexPlaces(func(record datafile.Record) importplan.Place {
-		r := &row{source: record.Data}
-		_, _ = l.apply(r, anyRow) // the row fails when it is sent
-
-		return importplan.Place{Owner: r.owner, Scope: r.scope}
-	})
+	return s.plan.IndexPlaces(l.placeOf)
 }
 
 // findTargets looks up the stored objects that rows name by their keys, as the owners of these rows.

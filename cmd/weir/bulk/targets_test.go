@@ -135,3 +135,26 @@ func TestKeysPerCreatorFindTheTargetsOfTheSameOwner(t *testing.T) {
 	equal(t, w.ann.bosses("staff"), "Ada> Al>Ada")
 	equal(t, w.bob.bosses("staff"), "Bea>Bo Ben>Stored Bo> Stored>")
 }
+
+func TestFormerIDsThatRepeatAmongOwners(t *testing.T) {
+	t.Parallel()
+
+	w := newWorld(t)
+	host := &user{w: w, token: w.Host("shop")}
+	w.constrain(w.root, `{"type":"staff","name":"n","paths":["data.n"],"per":"creator"}`)
+	args := []string{"--owner-from", "user", "--id-from", "n", "--translate", "boss"}
+
+	const file = "user,n,name,boss\nann,1,Ada,\nbob,2,Bea,1\nbob,1,Bo,\nann,2,Al,1"
+
+	out := host.importText(0, "staff", file, append(args, "--key", "n", "--dry-run")...)
+	out += host.importText(0, "staff", file, args...)
+	if strings.Contains(out, "warning") {
+		t.Errorf("the import of IDs that each owner has once printed %q, want no warning", out)
+	}
+
+	equal(t, w.ann.bosses("staff"), "Ada> Al>Ada")
+	equal(t, w.bob.bosses("staff"), "Bea>Bo Bo>")
+
+	out = w.ann.importText(0, "memo", "n,boss\n1,\n1,\n2,1", args[2:]...)
+	testkit.Contains(t, out, `several rows have the former ID "1"`)
+}
