@@ -81,6 +81,9 @@ func (l *watchLoad) measure(ctx context.Context, count, writes int) {
 		{"in one filter", func(i int) { create("idea", i, l.scope) }},
 	} {
 		l.report(kind.name, writes, kind.write)
+		if !l.judgesEvents {
+			l.reportSeries(kind.name, writes, 10*writes, kind.write)
+		}
 	}
 }
 
@@ -105,6 +108,20 @@ func (l *watchLoad) report(kind string, writes int, write func(i int)) {
 	slices.Sort(cpu)
 	report(kind, "%.1f ms of CPU (median; at most %.1f), %.1f queries", cpu[writes/2], cpu[writes-1],
 		float64(l.queries.Load()-queries)/float64(writes))
+}
+
+// reportSeries prints the CPU time for each write of a series, whose pauses are just long enough for a round of the
+// monitor. Unlike a single write, it does not find the caches of the processor cold.
+func (l *watchLoad) reportSeries(kind string, first, writes int, write func(i int)) {
+	pid := l.cluster.PIDs()[0]
+	before := cpuMilliseconds(pid)
+
+	for i := range writes {
+		write(first + i)
+		time.Sleep(15 * time.Millisecond)
+	}
+
+	report(kind+", in a series", "%.1f ms of CPU (mean)", (cpuMilliseconds(pid)-before)/float64(writes))
 }
 
 // cpuMilliseconds returns the CPU time of the threads of a process. load.CPUTime counts in steps of 10 ms.
