@@ -69,7 +69,7 @@ type Counted struct {
 	// Denied is as in op.Page.
 	Denied uint64 `json:"denied,omitempty" doc:"with all_data: the number of objects that were not counted, because a rule denies you to read them"`
 	// Findings is as in op.Page.
-	Findings *[]op.GuardFinding `json:"findings,omitempty" doc:"why the query cannot mean what it says; absent if there is no reason"`
+	Findings *[]op.GuardFinding `json:"findings,omitempty" doc:"the likely mistakes in the query; absent if there are none"`
 }
 
 // Measures map each path of the parameter of the same name to its result. They are pointers, so that programs can compare two counts.

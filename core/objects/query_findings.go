@@ -38,7 +38,7 @@ func (o QueryOptions) zone(v *op.View) (*time.Location, *fault.Fault) {
 // maxQueryFindings is the number of findings in a reply.
 const maxQueryFindings = 16
 
-// Examination has the reasons why a query cannot mean what it says.
+// Examination has the likely mistakes in a valid query.
 type Examination struct {
 	findings []op.GuardFinding
 	// warning is the first finding, or else a problem that strict does not refuse.

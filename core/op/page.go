@@ -39,7 +39,7 @@ type Page[T any] struct {
 	// Denied exists only for items that implement AllDataLister.
 	Denied uint64 `json:"denied,omitempty" op:"ofdata" doc:"with all_data: the number of objects that this page leaves out, because a rule denies you to read them"`
 	// Findings exists for the same items. It is a pointer, so that programs can compare pages.
-	Findings *[]GuardFinding `json:"findings,omitempty" op:"ofdata" doc:"why the query cannot mean what it says; absent if there is no reason"`
+	Findings *[]GuardFinding `json:"findings,omitempty" op:"ofdata" doc:"the likely mistakes in the query; absent if there are none"`
 }
 
 // Counted returns the page with the length of the whole list.

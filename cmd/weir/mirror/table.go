@@ -26,7 +26,7 @@ type table struct {
 	restsUntil time.Time
 	// contractsDue is the time to read the contracts again, apart from the start of a comparison; zero for none.
 	contractsDue time.Time
-	// written and deleted count the rows that this session has changed.
+	// written and deleted count the rows that have changed since the mirror connected to the database.
 	written, deleted int64
 }
 

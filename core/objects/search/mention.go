@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// Mistake is a part of a valid query that cannot mean what it seems to.
+// Mistake is a part of a valid query that is likely to give an unintended result.
 type Mistake struct {
 	Code string
 	// Parameter is the name of the parameter that has the mistake.
@@ -97,17 +97,4 @@ func (q *Query) SkippedTimes() string {
 	}
 
 	return q.skippedTimes
-}
-
-// RelatedTypes returns the types of the subqueries and of the referrers in the order. hasSteps reports steps, which can
-// lead to objects of any type.
-func (q *Query) RelatedTypes() (types []string, hasSteps bool) {
-	for _, m := range q.mentions {
-		hasSteps = hasSteps || m.Route.HasSteps()
-		if m.Type != "" && !slices.Contains(types, m.Type) {
-			types = append(types, m.Type)
-		}
-	}
-
-	return types, hasSteps
 }

@@ -194,7 +194,7 @@ export class Shape {
   }
 
   /**
-   * Returns the path of the values that a column shows: for a reference, that of the title of its targets. It is empty
+   * Returns the path of the values that a column shows: for a reference, the path of its targets' title. It is empty
    * if there is no title.
    * @param {DataColumn} column
    */
