@@ -26,6 +26,8 @@ const (
 const (
 	restPerRead = 4
 	maxRest     = time.Second
+	// queriesTimeout limits one read, since the context of a stream has no deadline.
+	queriesTimeout = 30 * time.Second
 )
 
 // Cursors protects the positions of one feed on their way to the client and back.
@@ -87,7 +89,7 @@ func (m *Monitor) OpenFeed(ctx context.Context, r Request, s op.View, cursors Cu
 	}
 
 	if live.RunsQueries(r.Input) {
-		err = m.config.Store.Compute(ctx, &st.Request, f.read)
+		err = f.readWithQueries(ctx)
 	} else {
 		err = f.read(s)
 	}
@@ -202,16 +204,15 @@ func (f *feed) catchUp(ctx context.Context) error {
 	f.wake()
 
 	var err error
-	store := &f.monitor.config.Store
 	switch {
 	case !f.behind():
 	case live.RunsQueries(f.Input):
 		sleep.For(ctx, time.Until(f.restsUntil))
 		began := time.Now()
-		err = store.Compute(ctx, &f.Request, f.read)
+		err = f.readWithQueries(ctx)
 		f.restsUntil = time.Now().Add(min(restPerRead*time.Since(began), maxRest))
 	default:
-		err = store.Newest(ctx, f.read)
+		err = f.monitor.config.Store.Newest(ctx, f.read)
 	}
 
 	if err == nil {
@@ -219,6 +220,15 @@ func (f *feed) catchUp(ctx context.Context) error {
 	}
 
 	return err
+}
+
+// readWithQueries reads a part in the turn of the tenant. It stops when the feed ends.
+func (f *feed) readWithQueries(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, queriesTimeout)
+	defer cancel()
+	defer context.AfterFunc(f.ended, cancel)()
+
+	return f.monitor.config.Store.Compute(ctx, &f.Request, f.read)
 }
 
 // readPart runs the handler of the feed.
