@@ -251,3 +251,21 @@ func TestTimesAreInTheZoneOfTheQuery(t *testing.T) {
 		t.Errorf("counted %d objects with an unknown zone that has no effect, want 7", got)
 	}
 }
+
+func TestDatesThatEndARangeOfAProperty(t *testing.T) {
+	t.Parallel()
+	s := newStore(t, 1)
+
+	for filter, want := range map[string]bool{
+		"created_at BETWEEN '2027-02-01' AND '2027-02-28'":          true,
+		"updated_at <= time('2027-02')":                             true,
+		"created_at = time('2027-02-28')":                           true,
+		"created_at BETWEEN '2027-02-01' AND '2027-02-28 23:59:59'": false,
+		"created_at > '2027-02-01' AND created_at < '2027-03-01'":   false,
+	} {
+		got, err := s.examine(ann, input{"type": "invoice", "filter": filter})
+		if err != nil || strings.HasPrefix(got.String(), "date-as-instant /filter") != want {
+			t.Errorf("%s has the findings %q, %v, want date-as-instant: %t", filter, got, err, want)
+		}
+	}
+}

@@ -18,6 +18,13 @@ type literal struct {
 	isTime bool
 }
 
+// CodeDateAsInstant is the code of the Mistake that checkDate finds.
+const CodeDateAsInstant = "date-as-instant"
+
+// rangeFix is the fix for a date that is meant as a period.
+const rangeFix = "write a range that ends before the next period, " +
+	"such as >= time('2027-03-01') AND … < time('2027-03-02')"
+
 // timeFix is the fix for a literal that is not a time.
 const timeFix = "write a date or a time in quotes, such as '2027-03-01' or '2027-03-01 12:00:00+01:00'"
 
@@ -58,6 +65,8 @@ func (p *parser) valueFor(c *condition, left expression, x literal) Value {
 				"write a number without quotes, such as version = 3")
 		}
 	case "created_at", "updated_at":
+		p.checkDate(c, name, x, left.isTime)
+
 		if !left.isTime {
 			return p.timeLiteral(name, c.op, x)
 		}
@@ -107,6 +116,23 @@ func (p *parser) timeLiteral(property string, op operator, x literal) Value {
 	}
 
 	return timeText(t)
+}
+
+// checkDate notes a date that would omit the rest of its day from the matches of a property, which is always a time.
+func (p *parser) checkDate(c *condition, property string, x literal, isTime bool) {
+	isUpperBound := c.op == less|equal || (c.op == between && len(c.values) == 1)
+	isEquated := isTime && (c.op == equal || c.op == in) // timeLiteral warns of the others
+	if p.withoutSubqueries || x.value.tag() != tagText || (!isUpperBound && !isEquated) {
+		return
+	}
+
+	if _, form := readTimeIn(string(x.value[1:]), time.UTC); form != notTime && form <= dayForm {
+		p.root.addMistake(Mistake{
+			Code: CodeDateAsInstant, Parameter: "filter",
+			Detail: fmt.Sprintf("%.80s means the first instant of its period, and %s is a time", x.text, property),
+			Fix:    rangeFix,
+		})
+	}
 }
 
 func (q *Query) isInUTC() bool { return q.zone().String() == time.UTC.String() }

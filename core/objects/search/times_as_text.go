@@ -143,7 +143,7 @@ func (c *textCheck) result() (Mistake, bool) {
 	}
 
 	m := c.mistake("is compared as a text with the times at %s, and so precedes all times of its period")
-	m.Fix = "write a range that ends before the next period, such as >= time('2027-03-01') AND … < time('2027-03-02')"
+	m.Fix = rangeFix
 
 	return m, true
 }
