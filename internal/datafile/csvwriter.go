@@ -17,8 +17,14 @@ func isNumeric(text string) bool {
 }
 
 // needsMark reports whether a spreadsheet would read a text as a formula, a number or a boolean, or remove its first character.
+// It also reports the text that an import would read as null.
 func needsMark(text string) bool {
+	if text == mysqlNull {
+		return true
+	}
+
 	bare := trimmed(text)
+
 	return text != "" && (strings.IndexByte("=+-@'\t\r\n", text[0]) >= 0 || isNumeric(bare) || isBoolean(bare))
 }
 

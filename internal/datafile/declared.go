@@ -92,7 +92,7 @@ func (t *table) isNullText(c *Column, x row) bool {
 		return cell == "NULL" && t.writesNULL()
 	case x.isText[c.position]:
 		return false
-	case t.header.quoted && !c.seen.hasUnquoted:
+	case t.header.allQuoted && !c.seen.hasUnquoted:
 		return true
 	}
 

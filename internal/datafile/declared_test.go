@@ -89,6 +89,8 @@ func TestTextsAreNullOnlyIfTheFileShowsIt(t *testing.T) {
 	for content, want := range map[string]string{
 		"\"a\",\"n\"\n\"NA\",1\nNA,NA\n": `{"a":"NA","n":1} {}`,
 		"a,n\nNA,NA\nNULL,1\n":           `{"a":"NA"} {"a":"NULL","n":1}`,
+		"\"a\",n\nNA,1\n":                `{"a":"NA","n":1}`,
+		"a,n\n\\N,1\n'\\N,2\n":           `{"n":1} {"a":"\\N","n":2}`,
 		"a,n\nNULL,1\nNA,NULL\n":         `{"n":1} {"a":"NA"}`,
 	} {
 		if got, _ := read(t, content, columns("a=:text", "n=:number")); got != want {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"unicode"
 )
@@ -17,6 +18,8 @@ type row struct {
 	values, width int
 	// gap reports whether a blank row precedes it, and quoted whether its first cell is in quotes.
 	gap, quoted bool
+	// allQuoted reports whether each cell of a CSV file's row is in quotes.
+	allQuoted bool
 	// isText reports for each cell whether it is in quotes, or in a workbook has the type text. In a CSV file, it is
 	// valid until the next row is read.
 	isText []bool
@@ -81,6 +84,7 @@ func (r *rowReader) read() (row, error) {
 		text, from := string(r.text), 0
 		x.cells = make([]string, len(r.ends))
 		x.isText = r.isQuoted
+		x.allQuoted = !slices.Contains(r.isQuoted, false)
 		for i, to := range r.ends {
 			x.cells[i], from = text[from:to], to
 			if trimmed(x.cells[i]) != "" {

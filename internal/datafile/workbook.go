@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"path"
 	"slices"
 	"strconv"
@@ -179,11 +180,35 @@ func quotedList(names []string) string {
 	return strings.Join(quoted, ", ")
 }
 
+// maxDirectoryBytes limits the list of the parts, for which archive/zip allocates several times as much.
+const maxDirectoryBytes = 2 << 20
+
+// limitedReader fails after it has read some bytes.
+type limitedReader struct {
+	io.ReaderAt
+	room int64
+}
+
+func (r *limitedReader) ReadAt(p []byte, at int64) (int, error) {
+	if r.room -= int64(len(p)); r.room < 0 {
+		return 0, ErrLargeWorkbook
+	}
+
+	return r.ReaderAt.ReadAt(p, at)
+}
+
 func openWorkbook(content *io.SectionReader, limits Limits) (*workbook, error) {
-	files, err := zip.NewReader(content, content.Size())
+	limited := &limitedReader{ReaderAt: content, room: maxDirectoryBytes}
+	files, err := zip.NewReader(limited, content.Size())
+	if limited.room < 0 {
+		return nil, fmt.Errorf("is an archive with too many parts; %w", ErrLargeWorkbook)
+	}
+
 	if err != nil {
 		return nil, damagedWorkbook(err)
 	}
+
+	limited.room = math.MaxInt64
 
 	w := &workbook{limits: limits, parts: map[string]*zip.File{}}
 	room := uint64(limits.Unpacked)

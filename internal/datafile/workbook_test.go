@@ -197,7 +197,14 @@ func TestSmallWorkbooksThatUnpackToMuch(t *testing.T) {
 	longText := sharedString(strings.Repeat("x", limit/100))
 	manyStyles := "<styleSheet " + mainNamespace + "><cellXfs>" + strings.Repeat("<xf/>", limit/10) +
 		"</cellXfs></styleSheet>"
+
+	longNames := map[string]string{}
+	for i := range 40 {
+		longNames[fmt.Sprint(strings.Repeat("x", 60_000), i)] = ""
+	}
+
 	for name, b := range map[string]book{
+		"many parts":     {parts: longNames},
 		"a large part":   {parts: map[string]string{"xl/media/image": strings.Repeat(" ", limit)}},
 		"many styles":    {parts: map[string]string{"xl/styles.xml": manyStyles}},
 		"a distant cell": {rows: strings.Repeat(rowOf(styled(0, "1")), 100) + rowOf(`<c r="XFD1"><v>1</v></c>`)},
