@@ -32,6 +32,8 @@ type Destination struct {
 
 	// schemas has the contracts of the type that was looked up last.
 	schemas map[string][]*schemaWalk
+	// owner is Options.Owner.
+	owner []string
 }
 
 // IsDenied reports whether a call failed for lack of a permission or a permission scope.

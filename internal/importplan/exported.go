@@ -1,6 +1,7 @@
 package importplan
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -38,16 +39,27 @@ const arrow = "->"
 func (d *Destination) SkipTargetColumns(columns []*datafile.Column) {
 	hasIDs := map[string]bool{}
 	for _, c := range columns {
-		example := strings.TrimLeft(c.Example, `[" `)
-		if c.Kind != datafile.Skip && (example == "" || strings.HasPrefix(example, urn.PrefixObject+"_")) {
+		if c.Kind != datafile.Skip && (strings.TrimLeft(c.Example, listStart) == "" || looksLikeIDs(c.Example)) {
 			hasIDs[strings.Join(c.Path, " ")] = true
 		}
 	}
 
+	d.skipTargets(columns, func(reference string) bool { return hasIDs[reference] })
+}
+
+// listStart has the characters that can precede the first ID in a cell.
+const listStart = `[" `
+
+func looksLikeIDs(cell string) bool {
+	return strings.HasPrefix(strings.TrimLeft(cell, listStart), urn.PrefixObject+"_")
+}
+
+// skipTargets skips the columns with an arrow after the name of a reference.
+func (d *Destination) skipTargets(columns []*datafile.Column, isReference func(name string) bool) {
 	var names []string
 	for _, c := range columns {
 		reference, _, found := strings.Cut(c.Path[0], arrow)
-		if found && hasIDs[reference] && !c.IsChosen() {
+		if found && isReference(reference) && !c.IsChosen() {
 			c.Kind = datafile.Skip
 			names = append(names, c.Name)
 		}
@@ -56,6 +68,30 @@ func (d *Destination) SkipTargetColumns(columns []*datafile.Column) {
 	if names != nil {
 		d.Note("these columns show the targets of references, and are not imported: " + strings.Join(names, ", "))
 	}
+}
+
+// skipStoredTargets is SkipTargetColumns for an export without the IDs: the stored objects show the references.
+func (d *Destination) skipStoredTargets(ctx context.Context, file *datafile.File, k *key) error {
+	columns := slices.DeleteFunc(slices.Clone(file.Columns), func(c *datafile.Column) bool {
+		return !strings.Contains(c.Path[0], arrow) || c.IsChosen() || c.Kind == datafile.Skip
+	})
+	if len(columns) == 0 {
+		return nil
+	}
+
+	rows, err := firstRows(file)
+	if err != nil {
+		return err
+	}
+
+	pairs := d.pairs(ctx, k, rows)
+	d.skipTargets(columns, func(reference string) bool {
+		return slices.ContainsFunc(pairs, func(p pair) bool {
+			return looksLikeIDs(string(datafile.ValueAt(p.data, strings.Split(reference, " ")).Append(nil)))
+		})
+	})
+
+	return nest(file)
 }
 
 // removePrefixes reads an export whose data columns begin with "data.", if only that gives it the columns of the key.
@@ -106,8 +142,50 @@ type pair struct {
 	object    *objects.Object
 }
 
-// pairs returns the rows whose objects the caller can read. A query that fails does not stop the import.
+// pairs returns the rows whose objects the caller, or the owner of the row, can read.
 func (d *Destination) pairs(ctx context.Context, k *key, rows [][]byte) (found []pair) {
+	ctx, cancel := context.WithTimeout(ctx, sampleTime)
+	defer cancel()
+
+	var owners []urn.ID
+	byOwner := map[urn.ID][][]byte{}
+	for _, row := range rows {
+		owner := d.ownerOf(row)
+		if byOwner[owner] == nil {
+			owners = append(owners, owner)
+		}
+
+		byOwner[owner] = append(byOwner[owner], row)
+	}
+
+	var failure error
+	for _, owner := range owners {
+		more, err := d.pairsOf(ctx, owner, k, byOwner[owner])
+		found = append(found, more...)
+		failure = cmp.Or(failure, err)
+	}
+
+	if failure != nil && found == nil { // it does not stop the import
+		d.Note("the stored objects could not be read, so columns such as id and updated_at of an export become data")
+	}
+
+	return found
+}
+
+// ownerOf returns the user as whom a row is imported; empty for the caller.
+func (d *Destination) ownerOf(row []byte) urn.ID {
+	if d.owner == nil {
+		return ""
+	}
+
+	data, _ := canon.Parse(row) // the reader has parsed it
+	aside := datafile.Member(data, asideName(d.owner[0]))
+	owner, _ := urn.ParsePrincipal(cmp.Or(aside.Text, datafile.ValueAt(data, d.owner).Text)) // or the row fails later
+
+	return owner
+}
+
+func (d *Destination) pairsOf(ctx context.Context, owner urn.ID, k *key, rows [][]byte) (found []pair, _ error) {
 	byKey := map[string]canon.Value{}
 
 	var values []canon.Value
@@ -119,21 +197,16 @@ func (d *Destination) pairs(ctx context.Context, k *key, rows [][]byte) (found [
 		}
 	}
 
-	f := &finder{runner: d.inOrg(), objectType: k.Type, path: k.paths[0].path}
+	f := &finder{runner: actingRunner{d.inOrg(), owner}, objectType: k.Type, path: k.paths[0].path}
 	f.found = func(o *objects.Object, data canon.Value) {
 		if row, ok := byKey[string(k.values(o.Data))]; ok && len(found) < len(rows) {
 			found = append(found, pair{row, data, o})
 		}
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, sampleTime)
-	defer cancel()
+	err := f.equalTo(ctx, values)
 
-	if err := f.equalTo(ctx, values); err != nil {
-		d.Note("the stored objects could not be read, so columns such as id and updated_at of an export become data")
-	}
-
-	return found
+	return found, err
 }
 
 // firstRows returns the data of the first rows of a file.

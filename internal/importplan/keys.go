@@ -203,17 +203,35 @@ func (k *key) warning(record []byte) string {
 	return ""
 }
 
-// keyAt is the hash of the key in a line. A dry run keeps one for each row, which is all that grows with the file.
+// RowAt is the position of a row: its line, and its index among the records that Imports accepts.
+type RowAt struct{ Line, Index int32 }
+
+// keyAt is the hash of the key in a row. A dry run keeps one for each row, which is all that grows with the file.
 type keyAt struct {
 	hash uint64
-	line int
+	RowAt
+}
+
+// Imports reports whether a record is an object of a type that the plan imports.
+func (p *Plan) Imports(record *datafile.Record) bool {
+	isOtherType := record.Type != "" && p.objectType != "" && canon.NormalizeText(record.Type) != p.objectType
+
+	return record.Parent == "" && !isOtherType
 }
 
 // RepeatedKeys calls found with each row whose key occurs in an earlier row. The store cannot see that across the batches of a dry run.
 // ownerOf, unless nil, returns the owner of a row, since a key per creator can repeat among owners.
-func (p *Plan) RepeatedKeys(ownerOf func(datafile.Record) urn.ID, found func(line, earlier int)) error {
-	hashes, seed := make([]keyAt, 0, p.file.Count), maphash.MakeSeed()
+func (p *Plan) RepeatedKeys(ownerOf func(datafile.Record) urn.ID, found func(row, earlier RowAt)) error {
+	hashes := make([]keyAt, 0, p.file.Count)
+	seed := maphash.MakeSeed()
+	index := int32(-1)
+
 	err := p.file.Each(func(record datafile.Record) error {
+		if !p.Imports(&record) {
+			return nil
+		}
+
+		index++
 		k := p.keyOf(&record)
 		values := k.values(record.Data)
 		if values == nil {
@@ -224,15 +242,15 @@ func (p *Plan) RepeatedKeys(ownerOf func(datafile.Record) urn.ID, found func(lin
 			values = append(values, ownerOf(record)...)
 		}
 
-		hashes = append(hashes, keyAt{maphash.Bytes(seed, values), record.Line})
+		hashes = append(hashes, keyAt{maphash.Bytes(seed, values), RowAt{int32(record.Line), index}})
 
 		return nil
 	})
 
-	slices.SortFunc(hashes, func(a, b keyAt) int { return cmp.Or(cmp.Compare(a.hash, b.hash), a.line-b.line) })
+	slices.SortFunc(hashes, func(a, b keyAt) int { return cmp.Or(cmp.Compare(a.hash, b.hash), int(a.Index-b.Index)) })
 	for i := 1; i < len(hashes); i++ {
 		if hashes[i].hash == hashes[i-1].hash {
-			found(hashes[i].line, hashes[i-1].line)
+			found(hashes[i].RowAt, hashes[i-1].RowAt)
 		}
 	}
 

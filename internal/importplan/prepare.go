@@ -21,6 +21,8 @@ type Options struct {
 	Translated [][]string
 	// Read are the paths whose values the caller needs, even if they are not imported.
 	Read [][]string
+	// Owner is the path with the ID of the user as whom a row is imported; nil if there is none.
+	Owner []string
 }
 
 // Plan is a file whose records are ready to be sent.
@@ -61,6 +63,7 @@ func (d *Destination) Prepare(ctx context.Context, file *datafile.File, o Option
 		return nil, &ReferenceError{"a package has the IDs of its targets, and not their keys", "omit the option"}
 	}
 
+	d.owner = o.Owner
 	p := &Plan{destination: d, file: file, objectType: o.Type, read: o.Read, given: givenPaths(file)}
 	if file.Format == datafile.CSV || (file.Format == datafile.JSON && (o.Key != "" || len(o.References) > 0)) {
 		if p.contracts, err = d.contracts(ctx, o.Type); err != nil {
@@ -154,11 +157,15 @@ func (p *Plan) prepareTable(ctx context.Context) ([]wantedReference, error) {
 		return nil, err
 	}
 
+	if err := p.restoreRead(); err != nil {
+		return nil, err
+	}
+
 	if err := d.skipListParts(ctx, p.file, k); err != nil {
 		return nil, err
 	}
 
-	if err := p.restoreRead(); err != nil {
+	if err := d.skipStoredTargets(ctx, p.file, k); err != nil {
 		return nil, err
 	}
 

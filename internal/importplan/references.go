@@ -62,7 +62,8 @@ func referenceAt(contracts []*schemaWalk, matches func(path []string) bool) (dec
 func keyColumns(contracts []*schemaWalk, columns []*datafile.Column) (wanted []wantedReference) {
 	for _, c := range columns {
 		name, key, found := strings.Cut(strings.Join(c.Path, "."), arrow)
-		if !found || c.Kind == datafile.Skip {
+		isData := c.IsChosen() && !c.HasChosenPath()
+		if !found || c.Kind == datafile.Skip || isData || strings.Contains(key, arrow) {
 			continue
 		}
 

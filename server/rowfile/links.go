@@ -138,11 +138,8 @@ func (l *linker) link(at int, data canon.Value) error {
 }
 
 // keepOrder makes a row follow the earlier one with its key.
-func (l *linker) keepOrder(line, earlier int) {
-	byLine := func(row portable.ParsedRow, line int) int { return row.Line - line }
-	at, _ := slices.BinarySearchFunc(l.out.Rows, line, byLine) // each record has a row
-	before, _ := slices.BinarySearchFunc(l.out.Rows, earlier, byLine)
-	l.needs[at] = append(l.needs[at], before)
+func (l *linker) keepOrder(row, earlier importplan.RowAt) {
+	l.needs[row.Index] = append(l.needs[row.Index], int(earlier.Index))
 }
 
 // schedule gives the rows their rounds, and divides those that come before one of their targets.

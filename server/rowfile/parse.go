@@ -10,7 +10,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 
 	"github.com/weir-store/weir/core/canon"
@@ -328,7 +327,7 @@ func (p *parser) readRows(plan *importplan.Plan) error {
 	p.out.Rows = make([]portable.ParsedRow, 0, p.file.Count)
 	size := 0
 	return p.file.Each(func(record datafile.Record) error {
-		if record.Parent != "" || record.Type != "" && p.objectType != "" && canon.NormalizeText(record.Type) != p.objectType {
+		if !plan.Imports(&record) {
 			return nil
 		}
 		row := portable.ParsedRow{Line: record.Line, Type: record.Type, Reason: record.Reason}
@@ -349,11 +348,8 @@ func (p *parser) readRows(plan *importplan.Plan) error {
 	})
 }
 
-func (p *parser) markRepetition(line, earlier int) {
-	at, found := slices.BinarySearchFunc(p.out.Rows, line, func(row portable.ParsedRow, line int) int { return row.Line - line })
-	if found {
-		p.out.Rows[at].Repeats = earlier
-	}
+func (p *parser) markRepetition(row, earlier importplan.RowAt) {
+	p.out.Rows[row.Index].Repeats = int(earlier.Line)
 }
 
 func tooLarge(format string, args ...any) error {

@@ -171,6 +171,8 @@ type page struct {
 	Denied     uint64             `json:"denied"`
 	Findings   *[]op.GuardFinding `json:"findings"`
 	revision   uint64
+
+	OffersOmitted bool `json:"offers_omitted"`
 }
 
 // write writes a package, or CSV if tableDir names the directory for its temporary file. It fetches a page while it writes the one before.
@@ -254,6 +256,7 @@ func (e *export) copy(ctx context.Context, w versionWriter, pages <-chan page) e
 	for p := range pages {
 		t.Denied += p.Denied
 		e.warnings.add(p.Warning, p.Findings, p.Denied)
+		e.warnings.offersOmitted = e.warnings.offersOmitted || p.OffersOmitted
 
 		for _, version := range p.Items {
 			if id := bytes.Trim(canon.Peek(version, "id"), `"`); urn.ID(id) != last {

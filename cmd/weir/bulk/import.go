@@ -221,7 +221,7 @@ func (o *importOptions) prepare(ctx context.Context, file *datafile.File, d *imp
 
 	plan, err := d.Prepare(ctx, file, importplan.Options{
 		Type: o.objectType, Key: o.input.Key, References: o.references, Translated: o.links.paths(),
-		Read: o.links.columns(),
+		Read: o.links.columns(), Owner: o.links.ownerIDs(),
 	})
 	if e, ok := errors.AsType[*importplan.FileError](err); ok {
 		return nil, &failure.UsageError{Problem: output.Clean(e.Error())}

@@ -57,6 +57,16 @@ func (l *links) columns() (paths [][]string) {
 	return paths
 }
 
+// ownerIDs returns the path of the owner if it has IDs of this store, and nil otherwise.
+func (l *links) ownerIDs() []string {
+	path := memberPath(l.owner)
+	if l.owner == "" || slices.ContainsFunc(l.paths(), func(other []string) bool { return slices.Equal(other, path) }) {
+		return nil
+	}
+
+	return path
+}
+
 // checkColumns returns an error if the records lack the path of id, owner or scope.
 func (l *links) checkColumns(file *datafile.File) error {
 	for _, flag := range [][2]string{{"--id-from", l.id}, {"--owner-from", l.owner}, {"--scope-from", l.scope}} {

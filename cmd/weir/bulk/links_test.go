@@ -137,4 +137,9 @@ func TestLinksReadThePropertiesInAnExport(t *testing.T) {
 
 	out := host.importText(0, "part", "owner_id,data.sku\nann,A", "--key", "sku", "--owner-from", "owner_id")
 	testkit.Contains(t, out, "1 unchanged")
+
+	other := w.bob.createOfType("part", `{"sku":"A"}`)
+	out = host.importText(0, "part", fmt.Sprintf("id,owner_id,sku\n%s,bob,A", other), "--key", "sku",
+		"--owner-from", "owner_id")
+	testkit.Contains(t, out, "1 unchanged")
 }

@@ -62,6 +62,7 @@ func printParts(c *cobra.Command, runner op.Runner, call *op.Call) error {
 		}
 
 		warnings.add(page.Warning, page.Findings, page.Denied)
+		warnings.offersOmitted = warnings.offersOmitted || page.OffersOmitted
 
 		for _, part := range page.Items {
 			if _, err := io.WriteString(c.OutOrStdout(), part.Text); err != nil {

@@ -17,6 +17,8 @@ type pageWarnings struct {
 	warning  string
 	findings []op.GuardFinding
 	denied   uint64
+	// offersOmitted reports that a page has left out offered objects.
+	offersOmitted bool
 }
 
 // add takes the members of a page.
@@ -35,4 +37,8 @@ func (w *pageWarnings) print(c *cobra.Command) {
 	verbs.WarnOf(c, &w.findings)
 	printWarning(c, w.warning)
 	printWarning(c, objects.DeniedWarning(w.denied))
+
+	if w.offersOmitted {
+		printWarning(c, "offered objects were omitted; name their scope or organization, or accept the offer")
+	}
 }

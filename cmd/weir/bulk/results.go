@@ -134,10 +134,12 @@ func (r *results) add(x *row) error {
 func (r *results) findRepeatedKeys(key string, l *links) error {
 	ownerOf := func(record datafile.Record) urn.ID { return l.placeOf(record).Owner }
 
-	return r.plan.RepeatedKeys(ownerOf, func(line, earlier int) {
+	return r.plan.RepeatedKeys(ownerOf, func(row, earlier importplan.RowAt) {
 		r.RepeatedKeys++
 		if r.RepeatedKeys <= maxPrinted {
-			r.print(fmt.Sprintf("warning: line %d: the key %s occurs twice; the row will be merged into the object of line %d", line, key, earlier))
+			const format = "warning: line %d: the key %s occurs twice; the row will be merged into the object of line %d"
+
+			r.print(fmt.Sprintf(format, row.Line, key, earlier.Line))
 		}
 	})
 }

@@ -158,3 +158,39 @@ func TestFormerIDsThatRepeatAmongOwners(t *testing.T) {
 	out = w.ann.importText(0, "memo", "n,boss\n1,\n1,\n2,1", args[2:]...)
 	testkit.Contains(t, out, `several rows have the former ID "1"`)
 }
+
+func TestColumnsOfTargetsWithoutTheirIDsChangeNothing(t *testing.T) {
+	t.Parallel()
+
+	w := newWorld(t)
+	w.constrain(w.root, `{"type":"album","name":"sku","paths":["data.sku"],"per":"creator"}`)
+	artist := w.ann.createOfType("artist", `{"name":"Queen","country":"GB"}`)
+	w.ann.createOfType("album", fmt.Sprintf(`{"sku":"A","artist":%q}`, artist))
+
+	const file = "sku,artist->label->name,artist->name,artist->country\nA,EMI,Queen,GB"
+
+	testkit.Contains(t, w.ann.importText(0, "album", file, "--key", "sku"), "1 unchanged", "are not imported")
+
+	w.Call(w.Admin(), "contract.set", `{"type":"album","schema":{},"references":[{"path":"data.artist","type":"artist"}]}`)
+	testkit.Contains(t, w.ann.importText(0, "album", file, "--key", "sku"), "1 unchanged", "are not imported")
+
+	w.ann.importText(0, "album", "sku,EUR->USD,artist->name\nA,2,Queen", "--key", "sku", "--column", "artist->name=:text")
+	testkit.Contains(t, w.ann.data("album"), `"EUR->USD":2`, `"artist->name":"Queen"`)
+}
+
+func TestNodeOrdersRowsWithOneKeyInOneLine(t *testing.T) {
+	t.Parallel()
+
+	w := newWorld(t)
+	w.constrain(w.root, `{"type":"staff","name":"n","paths":["data.n"],"per":"creator"}`)
+
+	in := portable.ParseInput{Type: "staff", Key: "n", References: "boss=staff:n"}
+	parsed, err := w.ann.parse(in, `[{"n":0},{"n":1,"boss":2},{"n":2},{"n":1}]`)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	if last := parsed.Rows[3]; last.Links == nil || last.Links.Round <= parsed.Rows[1].Links.Round || last.Repeats != 1 {
+		t.Errorf("the last row with a key is %+v, want it in a later round than the first", last)
+	}
+}
