@@ -139,8 +139,8 @@ func TestObjectsBeyondTheContentOfABatch(t *testing.T) {
 	withBoard(t, func(b *board) {
 		st := b.watch(b.bob, `{"type":"idea","filter":"data.n = 1"}`, `{"type":"idea","filter":"data.n = 2"}`)
 
-		for range 10 { // virtual time stands still, so one round reads most of them
-			b.create("idea", `{"n":0,"text":%q}`, strings.Repeat("x", 700<<10))
+		for range 25 { // virtual time stands still, so one round reads most of them
+			b.create("idea", `{"n":0,"text":%q}`, strings.Repeat("x", 250<<10))
 		}
 
 		b.create("idea", `{"n":2}`)
