@@ -94,6 +94,8 @@ type File struct {
 	notes   []string
 	// reshape changes the data of JSON objects; nil if they stay as they are.
 	reshape func(canon.Value) canon.Value
+	// omitted is set by Omit.
+	omitted map[int][][]string
 }
 
 // Scan parses a whole file. The error states the line, the cause and the fix.
@@ -140,7 +142,7 @@ func ScanWithin(content *io.SectionReader, o Options, limits Limits) (*File, err
 // Each calls fn with each record, until it returns an error.
 func (f *File) Each(fn func(Record) error) error {
 	if f.Format == CSV {
-		return f.table.each(f.text, fn)
+		return f.table.each(f.text, func(record Record) error { return fn(f.withoutOmitted(record)) })
 	}
 
 	r, err := f.text.open()
@@ -162,6 +164,25 @@ func (f *File) Each(fn func(Record) error) error {
 
 // Reshape makes Each pass the objects of a JSON file through a function.
 func (f *File) Reshape(fn func(canon.Value) canon.Value) { f.reshape = fn }
+
+// Omit makes Each leave some paths out of the rows of a table. The keys are lines.
+func (f *File) Omit(paths map[int][][]string) { f.omitted = paths }
+
+func (f *File) withoutOmitted(record Record) Record {
+	paths := f.omitted[record.Line]
+	if paths == nil || record.Err != nil {
+		return record
+	}
+
+	data, _ := canon.Parse(record.Data) // it is canonical
+	for _, path := range paths {
+		data = Without(data, path)
+	}
+
+	record.Data = data.Append(nil)
+
+	return record
+}
 
 // Notes returns what was guessed or skipped, for the user to check.
 func (f *File) Notes() []string {

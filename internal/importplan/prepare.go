@@ -89,7 +89,7 @@ func (d *Destination) Prepare(ctx context.Context, file *datafile.File, o Option
 	}
 
 	for _, option := range o.References {
-		w, err := parseReference(p.contracts, option)
+		w, err := p.parseReference(option)
 		if err != nil {
 			return nil, err
 		}
@@ -154,6 +154,11 @@ func (p *Plan) prepareTable(ctx context.Context) ([]wantedReference, error) {
 	}
 
 	if err := p.skipProperties(ctx, k); err != nil {
+		return nil, err
+	}
+
+	p.noteVersions()
+	if err := p.omitRedacted(); err != nil {
 		return nil, err
 	}
 

@@ -84,10 +84,10 @@ func keyColumns(contracts []*schemaWalk, columns []*datafile.Column) (wanted []w
 }
 
 // parseReference parses PATH=KEY or PATH=TYPE:KEY.
-func parseReference(contracts []*schemaWalk, option string) (wantedReference, error) {
+func (p *Plan) parseReference(option string) (wantedReference, error) {
 	name, key, _ := strings.Cut(option, "=")
 	w := wantedReference{key: strings.TrimSpace(key)}
-	w.path = datafile.ParseName(strings.TrimSpace(name))
+	w.path = p.PathOf(datafile.ParseName(strings.TrimSpace(name)))
 	if targetType, rest, found := strings.Cut(w.key, ":"); found {
 		w.targetType = canon.NormalizeText(targetType)
 		w.key = rest
@@ -101,7 +101,7 @@ func parseReference(contracts []*schemaWalk, option string) (wantedReference, er
 		return w, nil
 	}
 
-	declared, ok := referenceAt(contracts, func(path []string) bool { return slices.Equal(path, w.path) })
+	declared, ok := referenceAt(p.contracts, func(path []string) bool { return slices.Equal(path, w.path) })
 	if !ok {
 		return w, &ReferenceError{
 			Problem: fmt.Sprintf("no contract declares a reference at %.60q", datafile.Name(w.path)),

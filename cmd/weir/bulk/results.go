@@ -205,12 +205,18 @@ func (r *results) text() string {
 		fmt.Fprintf(&text, "the next errors are in the lines %s\n", strings.Join(more, ", "))
 		fmt.Fprintf(&text, "the first %d errors are printed; --report FILE lists all\n", maxPrinted)
 	}
+
+	shares := ""
+	if r.Moved > 0 {
+		shares = " --content-only=false"
+	}
+
 	switch {
 	case r.DryRun || r.Created+r.Updated+r.Moved == 0:
 	case r.hasOwners:
-		fmt.Fprintf(&text, "to undo, for each owner: weir rollback create --request-id %s --all --act-as OWNER\n", r.ID)
+		fmt.Fprintf(&text, "to undo, for each owner: weir rollback create --request-id %s --all%s --act-as OWNER\n", r.ID, shares)
 	default:
-		fmt.Fprintf(&text, "to undo: weir rollback create --request-id %s --all\n", r.ID)
+		fmt.Fprintf(&text, "to undo: weir rollback create --request-id %s --all%s\n", r.ID, shares)
 	}
 	return text.String()
 }

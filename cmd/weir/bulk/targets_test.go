@@ -194,3 +194,29 @@ func TestNodeOrdersRowsWithOneKeyInOneLine(t *testing.T) {
 		t.Errorf("the last row with a key is %+v, want it in a later round than the first", last)
 	}
 }
+
+func TestMasksInAnExportAreNotImportedByKey(t *testing.T) {
+	t.Parallel()
+
+	w := newWorld(t)
+	w.constrain(w.root, `{"type":"card","name":"n","paths":["data.n"],"per":"creator"}`)
+	first := w.ann.createOfType("card", `{"n":1,"number":"4111"}`)
+	second := w.ann.createOfType("card", `{"n":2,"number":"4222"}`)
+
+	const file = "id,version,redacted,data.n,data.number\n%s,1,\"[\"\"data.number\"\"]\",1,***1\n%s,1,,2,5222"
+
+	out := w.ann.importText(0, "card", fmt.Sprintf(file, first, second), "--key", "n")
+	testkit.Contains(t, out, "1 updated, 1 unchanged", "cells-redacted", "--by-id keeps them")
+	testkit.Contains(t, w.ann.data("card"), `"4111"`, `"5222"`)
+}
+
+func TestReferenceFollowsAMatchedColumn(t *testing.T) {
+	t.Parallel()
+
+	w := newWorld(t)
+	w.Call(w.Admin(), "contract.set", `{"type":"staff","schema":{"properties":{"boss":{}}},`+
+		`"references":[{"path":"data.boss","type":"staff"}]}`)
+
+	w.ann.importText(0, "staff", "name,Boss\nAl,Bo\nBo,", "--match-columns", "--reference", "Boss=name")
+	equal(t, w.ann.bosses("staff"), "Al>Bo Bo>")
+}

@@ -1,0 +1,84 @@
+package importplan
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/internal/datafile"
+)
+
+// An export shows objects as one reader saw them at one time. An import by key must not take that view for new data.
+
+// ignoredProperty returns the column that has a property of the objects, or nil.
+func (p *Plan) ignoredProperty(name string) *datafile.Column {
+	for _, c := range p.file.Columns {
+		if c.Kind == datafile.Skip && slices.Equal(p.given[c], []string{name}) {
+			return c
+		}
+	}
+
+	return nil
+}
+
+// noteVersions points out that an import by key does not compare the versions in an export.
+func (p *Plan) noteVersions() {
+	if p.ignoredProperty("version") != nil {
+		p.destination.Note("an import by key also replaces changes that were made since the export; " +
+			"weir import --by-id keeps them")
+	}
+}
+
+// omitRedacted leaves the paths out of each row that its column redacted lists, since their cells are masks.
+func (p *Plan) omitRedacted() error {
+	c := p.ignoredProperty("redacted")
+	if c == nil {
+		return nil
+	}
+
+	byLine := map[int][][]string{}
+	byCell := map[string]HiddenPaths{}
+	err := p.file.EachRow(func(r datafile.Row) error {
+		cell := r.Cell(c)
+		if _, isKnown := byCell[cell]; !isKnown {
+			byCell[cell] = p.hiddenIn(cell)
+		}
+
+		if hidden := byCell[cell]; hidden != nil {
+			byLine[r.Line] = hidden
+		}
+
+		return nil
+	})
+	if err != nil || len(byLine) == 0 {
+		return err
+	}
+
+	p.file.Omit(byLine)
+	p.destination.Warn(op.GuardFinding{
+		Code:   "cells-redacted",
+		Detail: fmt.Sprintf("%d rows list fields in the column redacted, and these fields are not imported", len(byLine)),
+		Fix:    "to change them, export the objects as a user who can read them",
+	})
+
+	return nil
+}
+
+// hiddenIn returns the paths in a cell of the column redacted. If all data are hidden, these are all columns.
+func (p *Plan) hiddenIn(cell string) HiddenPaths {
+	var listed []string
+	_ = json.Unmarshal([]byte(cell), &listed) // the cell of an object without hidden paths is empty
+
+	hidden := ParseHidden(listed)
+	if !hidden.Covers(nil) {
+		return hidden
+	}
+
+	hidden = nil
+	for _, c := range p.file.Columns {
+		hidden = append(hidden, c.Path)
+	}
+
+	return hidden
+}
