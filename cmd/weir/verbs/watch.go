@@ -2,6 +2,7 @@ package verbs
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"time"
 
@@ -38,13 +39,14 @@ func (v *verb) poll(c *cobra.Command, runner, feeds op.Runner, e remote.Endpoint
 		go signalEvents(ctx, feeds, streamFor(call), changed)
 	}
 
+	warn := warnOnce(c)
 	pause := pollInterval
 	for {
 		started := time.Now()
 		var err error
 		if e, err = v.target.Renew(e); err == nil { // a watch can outlast an access token
 			call.Token = e.Token
-			err = v.pollOnce(c.Context(), runner, call, changes)
+			err = v.pollOnce(c.Context(), runner, call, changes, warn)
 		}
 		if c.Context().Err() != nil {
 			return nil // interrupted by the user
@@ -112,19 +114,45 @@ func signalEvents(ctx context.Context, runner op.Runner, in events.StreamInput, 
 	}
 }
 
+// warnOnce returns a function that prints the findings and the warning of a page, unless it has printed them before.
+func warnOnce(c *cobra.Command) func(p *page) {
+	printed := map[string]bool{}
+
+	return func(p *page) {
+		for _, f := range p.Findings {
+			if !printed[f.Warning()] {
+				printed[f.Warning()] = true
+				WarnOf(c, &[]op.GuardFinding{f})
+			}
+		}
+
+		if own := OwnWarning(p.Warning, p.Findings); !printed[own] {
+			printed[own] = true
+			printWarning(c, own)
+		}
+	}
+}
+
 // pollOnce fetches the result once and prints what changed.
-func (v *verb) pollOnce(ctx context.Context, runner op.Runner, call *op.Call, changes *output.Changes) error {
+func (v *verb) pollOnce(
+	ctx context.Context, runner op.Runner, call *op.Call, changes *output.Changes, warn func(p *page),
+) error {
 	ctx, cancel := v.target.Context(ctx)
 	defer cancel()
 	next := *call
 	next.RequestID = Random()
+
 	if v.all {
 		whole, err := allPages(ctx, runner, &next)
 		if err != nil {
 			return err
 		}
+
+		warn(whole)
+
 		return changes.Show(whole.Items)
 	}
+
 	reply, err := runner.Run(ctx, &next)
 	if err != nil {
 		return err
@@ -132,7 +160,16 @@ func (v *verb) pollOnce(ctx context.Context, runner op.Runner, call *op.Call, ch
 	if reply.Raw != nil {
 		return errors.New("this result cannot be watched")
 	}
-	return changes.ShowObject(reply.Output)
+
+	var p page
+	isQuery := call.Op == objects.List.Name || call.Op == objects.Count.Name
+	if !isQuery || json.Unmarshal(reply.Output, &p) != nil {
+		return changes.ShowObject(reply.Output)
+	}
+
+	warn(&p)
+
+	return changes.ShowObject(WithoutFindings(reply.Output))
 }
 
 // retryable reports whether a later request can succeed.
