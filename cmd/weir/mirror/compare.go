@@ -20,6 +20,9 @@ const (
 	intervalPerRow = time.Minute / 10_000
 )
 
+// maxRest limits the pause between two comparisons, during which a table keeps the rows of revoked access.
+const maxRest = time.Second
+
 // comparison is a pass over all objects of a type. A page of the list covers the IDs from the last one of the previous
 // page to its own last one, so the pass needs no memory for the IDs that it has seen.
 type comparison struct {
@@ -131,7 +134,7 @@ func (m *mirror) applyPage(ctx context.Context, tx pgx.Tx, t *table, page op.Pag
 
 	if isLast {
 		t.comparison = nil
-		t.restsUntil = time.Now().Add(time.Since(c.started))
+		t.restsUntil = time.Now().Add(min(time.Since(c.started), maxRest))
 		t.state.outdated = c.superseded
 		t.state.comparedAt = &c.started
 		t.state.Rows = c.rows
