@@ -2,8 +2,12 @@ package guards
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 
+	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/objects/search"
+	"github.com/weir-store/weir/core/urn"
 )
 
 // kindsAt returns the kinds that the contracts give the field at some names, or the items of its list; none if they
@@ -38,6 +42,11 @@ func (t *queriedType) ofUse(m search.Mention, path search.Path, pointer string) 
 	case search.Matched:
 		return lacks(stringKind, "is not a string, so no pattern matches it", "compare it with = or BETWEEN")
 	case search.Timed:
+		if m.Date != "" && t.hasFormat(path[1:], "date-time") {
+			x := search.DateAsInstant(m.Date, spellNames(path[1:]))
+			return []finding{{Code: x.Code, Pointer: pointer, Detail: x.Detail, Fix: x.Fix}}
+		}
+
 		return lacks(stringKind, "is not a string, so it is never a time", "name a field with dates or times")
 	case search.Summed:
 		return lacks(numberKind, "is not a number, so it adds nothing", "name a field with numbers")
@@ -49,9 +58,44 @@ func (t *queriedType) ofUse(m search.Mention, path search.Path, pointer string) 
 	for _, v := range m.Values {
 		literal := search.Literal{Path: path, Value: v, IsOrder: m.Role == search.Ordered}
 		found = append(found, t.ofLiteral(literal, pointer)...)
+		found = append(found, t.ofText(literal, pointer)...)
 	}
 
 	return found
+}
+
+// hasFormat reports whether a contract gives the field at some names one of some formats.
+func (f *fields) hasFormat(names []string, formats ...string) bool {
+	nodes := f.follow(names)
+
+	return len(nodes) > len(names) && slices.ContainsFunc(nodes[len(names)].schemas, func(s subschema) bool {
+		format := s.get("format")
+		return format.is(canon.String) && slices.Contains(formats, format.value.Text)
+	})
+}
+
+// ofText returns a finding if a reference or a time is compared with a text that cannot be one.
+func (t *queriedType) ofText(x search.Literal, pointer string) []finding {
+	names := x.Path[1:]
+	value := x.Value.JSON()
+	if value.Kind != canon.String || value.Text == "" {
+		return nil
+	}
+
+	problem := finding{Code: "value-impossible", Pointer: pointer}
+	digits := len(value.Text) - len(strings.TrimLeft(value.Text, "0123456789"))
+	switch {
+	case t.targetOf(names) != "" && !x.IsOrder && !strings.HasPrefix(value.Text, urn.PrefixObject+"_"):
+		problem.Detail = fmt.Sprintf("%s has the ID of an object, and %.80q is not one", spellNames(names), value.Text)
+		problem.Fix = "compare a field of the target, as in " + spellNames(names) + "->data.name"
+	case digits < len("2006") && t.hasFormat(names, "date", "date-time"):
+		problem.Detail = fmt.Sprintf("%s is a time, and %.80q does not begin with a year", spellNames(names), value.Text)
+		problem.Fix = "write it as in time('2027-03-01')"
+	default:
+		return nil
+	}
+
+	return []finding{problem}
 }
 
 // compareKinds adds a finding if two compared paths have no kind in common.

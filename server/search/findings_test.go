@@ -252,20 +252,30 @@ func TestTimesAreInTheZoneOfTheQuery(t *testing.T) {
 	}
 }
 
-func TestDatesThatEndARangeOfAProperty(t *testing.T) {
+func TestLiteralsThatDoNotSuitTimesAndReferences(t *testing.T) {
 	t.Parallel()
 	s := newStore(t, 1)
+	fields := input{"sent": input{"format": "date-time"}, "day": input{"format": "date"}, "order": input{}}
+	s.must(root, "contract.set", input{
+		"type": "bill", "schema": input{"properties": fields}, "references": []input{{"path": "data.order", "type": "bill"}},
+	})
 
-	for filter, want := range map[string]bool{
-		"created_at BETWEEN '2027-02-01' AND '2027-02-28'":          true,
-		"updated_at <= time('2027-02')":                             true,
-		"created_at = time('2027-02-28')":                           true,
-		"created_at BETWEEN '2027-02-01' AND '2027-02-28 23:59:59'": false,
-		"created_at > '2027-02-01' AND created_at < '2027-03-01'":   false,
+	for filter, want := range map[string]string{
+		"created_at BETWEEN '2027-02-01' AND '2027-02-28'":          "date-as-instant",
+		"updated_at <= time('2027-02')":                             "date-as-instant",
+		"created_at = time('2027-02-28')":                           "date-as-instant",
+		"created_at BETWEEN '2027-02-01' AND '2027-02-28 23:59:59'": "",
+		"created_at > '2027-02-01' AND created_at < '2027-03-01'":   "",
+
+		"data.sent BETWEEN time('2027-02-01') AND time('2027-02-28')": "date-as-instant",
+		"data.day BETWEEN time('2027-02-01') AND time('2027-02-28')":  "",
+		"data.sent > '2027-1-5'":  "time-as-text",
+		"data.day > '31.01.2027'": "value-impossible",
+		"data.order = 'Order 5'":  "value-impossible",
 	} {
-		got, err := s.examine(ann, input{"type": "invoice", "filter": filter})
-		if err != nil || strings.HasPrefix(got.String(), "date-as-instant /filter") != want {
-			t.Errorf("%s has the findings %q, %v, want date-as-instant: %t", filter, got, err, want)
+		got, err := s.examine(ann, input{"type": "bill", "filter": filter})
+		if code, _, _ := strings.Cut(got.String(), " "); err != nil || code != want {
+			t.Errorf("%s has the findings %q, %v, want %q", filter, got, err, want)
 		}
 	}
 }

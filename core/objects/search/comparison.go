@@ -143,6 +143,10 @@ func (p *parser) compareWith(left expression, op operator, literals ...literal) 
 	m := left.mention("filter", roleOf(op))
 
 	for _, x := range literals {
+		if left.isTime && p.omitsPeriod(&c, x, true) {
+			m.Date = x.text
+		}
+
 		v := p.valueFor(&c, left, x)
 		c.values = append(c.values, v)
 		if v != nil && !left.isTime {

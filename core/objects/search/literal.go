@@ -18,9 +18,6 @@ type literal struct {
 	isTime bool
 }
 
-// CodeDateAsInstant is the code of the Mistake that checkDate finds.
-const CodeDateAsInstant = "date-as-instant"
-
 // rangeFix is the fix for a date that is meant as a period.
 const rangeFix = "write a range that ends before the next period, " +
 	"such as >= time('2027-03-01') AND … < time('2027-03-02')"
@@ -65,7 +62,9 @@ func (p *parser) valueFor(c *condition, left expression, x literal) Value {
 				"write a number without quotes, such as version = 3")
 		}
 	case "created_at", "updated_at":
-		p.checkDate(c, name, x, left.isTime)
+		if p.omitsPeriod(c, x, left.isTime) {
+			p.root.addMistake(DateAsInstant(x.text, name))
+		}
 
 		if !left.isTime {
 			return p.timeLiteral(name, c.op, x)
@@ -118,20 +117,25 @@ func (p *parser) timeLiteral(property string, op operator, x literal) Value {
 	return timeText(t)
 }
 
-// checkDate notes a date that would omit the rest of its day from the matches of a property, which is always a time.
-func (p *parser) checkDate(c *condition, property string, x literal, isTime bool) {
+// omitsPeriod reports whether a literal is a date that makes a comparison with times omit the rest of its day.
+func (p *parser) omitsPeriod(c *condition, x literal, isTime bool) bool {
 	isUpperBound := c.op == less|equal || (c.op == between && len(c.values) == 1)
-	isEquated := isTime && (c.op == equal || c.op == in) // timeLiteral warns of the others
+	isEquated := isTime && (c.op == equal || c.op == in) // without time(), it has another warning
 	if p.withoutSubqueries || x.value.tag() != tagText || (!isUpperBound && !isEquated) {
-		return
+		return false
 	}
 
-	if _, form := readTimeIn(string(x.value[1:]), time.UTC); form != notTime && form <= dayForm {
-		p.root.addMistake(Mistake{
-			Code: CodeDateAsInstant, Parameter: "filter",
-			Detail: fmt.Sprintf("%.80s means the first instant of its period, and %s is a time", x.text, property),
-			Fix:    rangeFix,
-		})
+	_, form := readTimeIn(string(x.value[1:]), time.UTC)
+
+	return form != notTime && form <= dayForm
+}
+
+// DateAsInstant returns the mistake of a literal that omitsPeriod, for a path that has times.
+func DateAsInstant(literal, path string) Mistake {
+	return Mistake{
+		Code: "date-as-instant", Parameter: "filter",
+		Detail: fmt.Sprintf("%.80s means the first instant of its period, and %s is a time", literal, path),
+		Fix:    rangeFix,
 	}
 }
 

@@ -45,6 +45,8 @@ type Mention struct {
 	Role  Role
 	// Values are literals, without null.
 	Values []Value
+	// Date is a literal in time() that is a mistake if the path has times; see DateAsInstant.
+	Date string
 	// Other is the path or the selected path of a subquery with which the value is compared.
 	Other *Mention
 }

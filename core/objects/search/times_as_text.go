@@ -98,7 +98,7 @@ func (p *parser) checkAsText(c *condition, x literal) {
 	_, form := readTimeIn(string(x.value[1:]), time.UTC)
 
 	switch spelling := x.value.spelling(); {
-	case form < monthForm, spelling == 0 && form == dayForm: // such as the version 2027.3.1
+	case form < monthForm, form == dayForm && bytes.ContainsRune(x.value, '.'): // such as the version 2027.3.1
 		return
 	case spelling == normalSpelling:
 		check.wrong |= dateSpelling | localSpelling | zonedSpelling
