@@ -133,7 +133,7 @@ func warnOnce(c *cobra.Command) func(p *page) {
 	}
 }
 
-// pollOnce fetches the result once and prints what changed.
+// pollOnce fetches the result once and prints its changes.
 func (v *verb) pollOnce(
 	ctx context.Context, runner op.Runner, call *op.Call, changes *output.Changes, warn func(p *page),
 ) error {
