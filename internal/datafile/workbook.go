@@ -190,7 +190,8 @@ type limitedReader struct {
 }
 
 func (r *limitedReader) ReadAt(p []byte, at int64) (int, error) {
-	if r.room -= int64(len(p)); r.room < 0 {
+	r.room -= int64(len(p))
+	if r.room < 0 {
 		return 0, ErrLargeWorkbook
 	}
 

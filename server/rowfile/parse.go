@@ -326,10 +326,12 @@ func (p *parser) describeColumns(ctx context.Context, plan *importplan.Plan) err
 func (p *parser) readRows(plan *importplan.Plan) error {
 	p.out.Rows = make([]portable.ParsedRow, 0, p.file.Count)
 	size := 0
+
 	return p.file.Each(func(record datafile.Record) error {
 		if !plan.Imports(&record) {
 			return nil
 		}
+
 		row := portable.ParsedRow{Line: record.Line, Type: record.Type, Reason: record.Reason}
 		if record.Err != nil {
 			row.Error = withoutFlags(record.Err.Error())

@@ -22,7 +22,7 @@ type formerRows struct {
 // formerPlace has the cells of --owner-from and --scope-from.
 type formerPlace struct{ owner, scope string }
 
-// placedID is a former ID among the records of a place, or with anyScope among those of its owner.
+// placedID is a former ID within a place, or with anyScope within all places of its owner.
 type placedID struct {
 	id string
 	formerPlace

@@ -214,7 +214,8 @@ func (r *results) text() string {
 	switch {
 	case r.DryRun || r.Created+r.Updated+r.Moved == 0:
 	case r.hasOwners:
-		fmt.Fprintf(&text, "to undo, for each owner: weir rollback create --request-id %s --all%s --act-as OWNER\n", r.ID, shares)
+		fmt.Fprintf(&text, "to undo, for each owner: weir rollback create --request-id %s --all%s --act-as OWNER\n",
+			r.ID, shares)
 	default:
 		fmt.Fprintf(&text, "to undo: weir rollback create --request-id %s --all%s\n", r.ID, shares)
 	}
