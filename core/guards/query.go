@@ -189,6 +189,13 @@ func (e *queryExaminer) examine(m search.Mention) {
 	if m.Other != nil && m.Role != search.Timed {
 		e.compareKinds(m, pointer)
 	}
+
+	switch {
+	case m.Other != nil && m.Role == search.Equated:
+		e.compareTargets(m, e.identifiedBy(*m.Other, pointer), pointer)
+	case m.Type != "" && m.Role == search.Followed: // referrers of the listed objects
+		e.compareTargets(m, e.in.Type, pointer)
+	}
 }
 
 // checkRenamed adds a finding if a query without a type steps from a field that some type has renamed. Only a query of

@@ -1,6 +1,7 @@
 package guards
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -112,6 +113,40 @@ func (e *queryExaminer) compareKinds(m search.Mention, pointer string) {
 			m.Route, m.Other.Route),
 		Fix: "compare two strings, two numbers or two booleans",
 	})
+}
+
+// compareTargets adds a finding if a path has IDs of another type than the one that it is matched with.
+func (e *queryExaminer) compareTargets(m search.Mention, other, pointer string) {
+	own := e.identifiedBy(m, pointer)
+	isDeclared := m.Route.Last().InData() || (m.Other != nil && m.Other.Route.Last().InData())
+	if !isDeclared || own == "" || other == "" || canon.NormalizeText(own) == canon.NormalizeText(other) {
+		return
+	}
+
+	e.add(finding{
+		Code: "value-impossible", Pointer: pointer,
+		Detail: fmt.Sprintf("%.300s has IDs of the type %q, and is matched with IDs of the type %q", m.Route, own, other),
+		Fix:    "correct the type, or name another reference",
+	})
+}
+
+// identifiedBy returns the type of the objects whose IDs are at the end of a route; empty if that is not known.
+func (e *queryExaminer) identifiedBy(m search.Mention, pointer string) string {
+	path := m.Route.Last()
+	if path[0] == "id" && !m.Route.HasSteps() {
+		return cmp.Or(m.Type, e.in.Type)
+	}
+
+	if !path.InData() {
+		return ""
+	}
+
+	t, ok := e.follow(m, pointer)
+	if !ok {
+		return ""
+	}
+
+	return t.targetOf(path[1:])
 }
 
 // kindsOf is kindsAt for the end of a route.

@@ -259,6 +259,12 @@ func TestLiteralsThatDoNotSuitTimesAndReferences(t *testing.T) {
 	s.must(root, "contract.set", input{
 		"type": "bill", "schema": input{"properties": fields}, "references": []input{{"path": "data.order", "type": "bill"}},
 	})
+	s.must(root, "contract.set", input{"type": "memo", "schema": input{}})
+
+	got, err := s.examine(ann, input{"type": "memo", "order": "-referrers(bill:data.order)"})
+	if err != nil || !strings.HasPrefix(got.String(), "value-impossible /order") {
+		t.Errorf("an order by referrers of another type has the findings %q, %v, want value-impossible", got, err)
+	}
 
 	for filter, want := range map[string]string{
 		"created_at BETWEEN '2027-02-01' AND '2027-02-28'":          "date-as-instant",
@@ -269,9 +275,11 @@ func TestLiteralsThatDoNotSuitTimesAndReferences(t *testing.T) {
 
 		"data.sent BETWEEN time('2027-02-01') AND time('2027-02-28')": "date-as-instant",
 		"data.day BETWEEN time('2027-02-01') AND time('2027-02-28')":  "",
-		"data.sent > '2027-1-5'":  "time-as-text",
-		"data.day > '31.01.2027'": "value-impossible",
-		"data.order = 'Order 5'":  "value-impossible",
+		"data.sent > '2027-1-5'":              "time-as-text",
+		"data.day > '31.01.2027'":             "value-impossible",
+		"data.order IN (SELECT id FROM bill)": "",
+		"data.order IN (SELECT id FROM memo)": "value-impossible",
+		"data.order = 'Order 5'":              "value-impossible",
 	} {
 		got, err := s.examine(ann, input{"type": "bill", "filter": filter})
 		if code, _, _ := strings.Cut(got.String(), " "); err != nil || code != want {
