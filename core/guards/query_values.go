@@ -123,6 +123,10 @@ func (e *queryExaminer) compareTargets(m search.Mention, other, pointer string) 
 		return
 	}
 
+	if e.typeOf(other).fields == nil { // checkType reports a misspelled type
+		return
+	}
+
 	e.add(finding{
 		Code: "value-impossible", Pointer: pointer,
 		Detail: fmt.Sprintf("%.300s has IDs of the type %q, and is matched with IDs of the type %q", m.Route, own, other),
