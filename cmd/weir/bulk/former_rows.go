@@ -6,6 +6,7 @@ import (
 	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/internal/datafile"
+	"github.com/weir-store/weir/internal/importplan"
 )
 
 // formerRows finds the records of a file by their former IDs. Those can repeat if each owner or scope has its own.
@@ -47,7 +48,7 @@ func (p formerPlace) ranges(id string) []placedID {
 }
 
 // indexRows finds the former IDs of the records that will be imported, so that a row can refer to a later one.
-func (l *links) indexRows(file *datafile.File, only string) error {
+func (l *links) indexRows(file *datafile.File, plan *importplan.Plan) error {
 	if l.imported == nil {
 		return nil
 	}
@@ -57,7 +58,7 @@ func (l *links) indexRows(file *datafile.File, only string) error {
 
 	return file.Each(func(record datafile.Record) error {
 		index++
-		if record.Parent != "" || (only != "" && record.Type != "" && canon.NormalizeText(record.Type) != only) {
+		if !plan.Imports(&record) {
 			return nil
 		}
 

@@ -56,7 +56,7 @@ func anyRow(int) (canon.Value, error) { return canon.Value{}, nil }
 // indexRows finds the rows that can be targets.
 func (s *sender) indexRows(file *datafile.File) error {
 	l := &s.options.links
-	if err := l.indexRows(file, s.options.objectType); err != nil || !l.hasPlaces() {
+	if err := l.indexRows(file, s.plan); err != nil || !l.hasPlaces() {
 		return err
 	}
 
