@@ -175,6 +175,10 @@ func (e *queryExaminer) examine(m search.Mention) {
 		e.checkType(m.Type, pointer)
 	}
 
+	if m.Route == nil {
+		return
+	}
+
 	if m.Type == "" && e.in.Type == "" && m.Route.HasSteps() && m.Parameter != "expand" {
 		e.checkRenamed(m.Route[0], pointer)
 	}
@@ -212,8 +216,8 @@ func (e *queryExaminer) checkRenamed(path search.Path, pointer string) {
 	}
 }
 
-// checkType adds a finding for the type of a subquery or of referrers, if the caller knows no such type. An application
-// without contracts can well ask for a type that has no objects yet, so only a similar name is suspicious there.
+// checkType adds a finding for a type in a query, if the caller knows no such type. An application without
+// contracts can well ask for a type that has no objects yet, so only a similar name is suspicious there.
 func (e *queryExaminer) checkType(name, pointer string) {
 	if slices.Contains(e.checked, name) {
 		return

@@ -114,7 +114,17 @@ var Count = op.NewQuery(Ops, op.Spec[CountInput, Counted]{
 	if in.Where != (Where{}) || in.GroupBy != "" || in.hasMeasures() {
 		return countByData(v, &list, &in)
 	}
-	return countPlain(v, list)
+
+	out, err := countPlain(v, list)
+	if err != nil || out.Count > 0 {
+		return out, err
+	}
+
+	e, err := list.ExamineEmpty(v)
+	out.Findings = e.Findings()
+	out.Warning = cmp.Or(out.Warning, e.warning)
+
+	return out, err
 })
 
 // countPlain returns the length of a list that does not look at the data of objects. It loads nothing into the
@@ -182,7 +192,7 @@ func countByData(v *op.View, list *ListInput, in *CountInput) (Counted, error) {
 
 	q.useMemory(0)
 
-	e, err := list.examine(v, &q.Query, nil)
+	e, err := list.examine(v, &q.Query, list.typeIfEmpty(found.Count == 0))
 	if err != nil {
 		return Counted{}, err
 	}

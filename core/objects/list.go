@@ -129,7 +129,8 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Object]]{
 		return page, err
 	}
 
-	e, err := in.examine(v, q, b.related.mentions)
+	e, err := in.examine(v, q, slices.Concat(b.related.mentions, in.typeIfEmpty(len(page.Items) == 0)))
+	e.warning = cmp.Or(e.warning, hiddenWarning(b.related.hidden.AllHidden()))
 
 	return WithExamination(page, e), err
 })

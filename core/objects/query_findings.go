@@ -3,6 +3,7 @@ package objects
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/weir-store/weir/core/calendar"
@@ -35,8 +36,8 @@ func (o QueryOptions) zone(v *op.View) (*time.Location, *fault.Fault) {
 	return zone, nil
 }
 
-// maxQueryFindings is the number of findings in a reply.
-const maxQueryFindings = 16
+// MaxQueryFindings is the number of findings in a reply.
+const MaxQueryFindings = 16
 
 // Examination has the likely mistakes in a valid query.
 type Examination struct {
@@ -58,18 +59,43 @@ func (in *ListInput) examine(v *op.View, q *search.Query, further []search.Menti
 		all = append(all, op.GuardFinding{Code: m.Code, Pointer: "/" + m.Parameter, Detail: m.Detail, Fix: m.Fix})
 	}
 
-	all = all[:min(len(all), maxQueryFindings)]
+	all = all[:min(len(all), MaxQueryFindings)]
 
 	switch {
 	case len(all) > 0 && in.Strict:
-		return Examination{}, refusedAsStrict(all)
+		return Examination{}, RefusedAsStrict(all)
 	case len(all) > 0:
 		return Examination{all, cmp.Or(q.Warning(), all[0].Warning())}, nil
 	case in.Strict && omitted != "":
 		return Examination{warning: "strict has not compared the query with contracts, because " + omitted}, nil
 	}
 
-	return Examination{warning: q.SkippedTimes()}, nil
+	return Examination{warning: cmp.Or(hiddenWarning(q.AllHidden()), q.SkippedTimes())}, nil
+}
+
+// typeIfEmpty returns a mention of the type if the answer is empty. Any object shows that the type is spelled right.
+func (in *ListInput) typeIfEmpty(isEmpty bool) []search.Mention {
+	if !isEmpty || in.Type == "" {
+		return nil
+	}
+
+	return []search.Mention{{Parameter: "type", Type: in.Type}}
+}
+
+// ExamineEmpty returns the findings of a list that has needed no query, and has no objects.
+func (in *ListInput) ExamineEmpty(v *op.View) (Examination, error) {
+	return in.examine(v, nil, in.typeIfEmpty(true))
+}
+
+// hiddenWarning returns the warning for the paths that a query has read through a mask; empty for none. It is not a
+// finding, since the rule on an offered object must not make a strict query fail.
+func hiddenWarning(paths []string) string {
+	if len(paths) == 0 {
+		return ""
+	}
+
+	return "a rule hides " + strings.Join(paths, ", ") + " from you in some objects, " +
+		"so the query treats these values as missing; ask a principal that reads all of them"
 }
 
 // firstMistake returns the warning for a query whose reply has no findings; empty without a mistake.
@@ -81,8 +107,8 @@ func firstMistake(q *search.Query) string {
 	return q.SkippedTimes()
 }
 
-// refusedAsStrict is op.RefusedAsStrict for the parameters of a query.
-func refusedAsStrict(all []op.GuardFinding) *fault.Fault {
+// RefusedAsStrict is op.RefusedAsStrict for the parameters of a query.
+func RefusedAsStrict(all []op.GuardFinding) *fault.Fault {
 	f := fault.New(fault.ValidationFailed, "strict allows no findings: %s", all[0].Warning())
 	for _, x := range all {
 		f = f.At(fault.Item{Parameter: x.Pointer[1:], Code: x.Code, Detail: x.Warning()})

@@ -77,6 +77,7 @@ func (r *relations) countReferrers(referrer search.Referrer, found map[urn.ID]*R
 
 	eachReference := func(note func(from search.ID, to *Referrers)) (uint64, error) {
 		q := &query{Query: referring, v: v, in: in, referred: through}
+		defer r.hidden.NoteHiddenIn(referrer.Type, &q.Query)
 
 		return q.collect(func(from search.ID, values []search.Value) (work int) {
 			for text := range distinctTexts(values) {

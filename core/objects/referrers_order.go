@@ -45,6 +45,7 @@ func (q *query) countOrderedReferrers() error {
 			return err
 		}
 
+		q.NoteHiddenIn(counts.Type, &referring.Query)
 		recordInnerList(referring.v, counts.Type, count)
 	}
 

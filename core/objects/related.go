@@ -43,6 +43,8 @@ type relations struct {
 	expand                 []search.Route
 	referrers              []search.Referrer
 	mentions               []search.Mention
+	// hidden collects the paths of referrers that a mask has hidden.
+	hidden search.Query
 
 	// included has the objects in the order in which they were found, and bytes is their size.
 	included []Object

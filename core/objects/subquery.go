@@ -45,15 +45,19 @@ func (q *query) runSubquery(s *search.Subquery) error {
 	in := q.in.ofSubquery(s)
 	v := withPublicIn(q.v, in.ScopeID)
 	q.collected = append(q.collected, s.Size)
-	count, err := (&query{Query: s.Query, v: v, in: in, collected: q.collected}).collect(s.Collect)
+	inner := &query{Query: s.Query, v: v, in: in, collected: q.collected}
+	count, err := inner.collect(s.Collect)
 	if f := s.Exceeded(); f != nil {
 		return f
 	}
 	if err != nil {
 		return err
 	}
+
 	q.useMemory(0)
+	q.NoteHiddenIn(s.Type, &inner.Query)
 	recordInnerList(v, s.Type, count)
+
 	return nil
 }
 

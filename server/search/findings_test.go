@@ -94,6 +94,9 @@ func TestQueriesAreComparedWithTheirContracts(t *testing.T) {
 		{"referrers", "albums:data.artist_id", "type-unknown /referrers"},
 		{"group_by", "data.status,month(data.total)", "value-impossible /group_by"},
 		{"sum", "data.title", "value-impossible /sum"},
+		{"type", "albums", `type-unknown /type: write the type "album"`},
+		{"type", "reviews", `type-unknown /type: write the type "review"`},
+		{"type", "musician", ""},
 	} {
 		in := input{"type": "album", c.parameter: c.text}
 		got, err := s.examine(ann, in)
@@ -218,6 +221,39 @@ func TestHiddenTimesCauseNoFinding(t *testing.T) {
 		got, err := s.examine(as, input{"scope_id": scope, "filter": "data.at > '2027-03-01T00:00:00Z'"})
 		if err != nil || len(got.Findings) != want {
 			t.Errorf("%s got the findings %q, %v, want %d", as, got, err, want)
+		}
+	}
+}
+
+func TestAQueryOfAHiddenFieldWarns(t *testing.T) {
+	t.Parallel()
+
+	s := newStore(t, 2)
+	scope := s.must(bob, "scope.create", input{"name": "books"}).ID
+	membership := s.must(bob, "scope.add_member", input{"id": scope, "principal_id": ann, "role": "viewer"}).ID
+	s.must(ann, "offer.accept", input{"id": membership})
+
+	first := s.must(bob, "object.create", input{"type": "invoice", "data": input{}, "scope_id": scope}).ID
+	s.must(bob, "object.create", input{"type": "invoice", "data": input{"of": first}, "scope_id": scope})
+	testkit.Hide(t, s.Admin(), ann, `{"pin":{"strategy":"omit"}}`)
+
+	for _, c := range []struct{ parameter, text, want string }{
+		{"filter", "data.of IS NULL", ""},
+		{"filter", "data.pin IS NULL", "hides data.pin "},
+		{"order", "data.pin", "hides data.pin "},
+		{"filter", "data.of->data.pin = 1", "hides data.of->data.pin "},
+		{"filter", "id IN (SELECT id FROM invoice WHERE data.pin = 1)", "hides invoice:data.pin "},
+		{"order", "referrers(invoice:data.pin)", "hides invoice:data.pin "},
+		{"referrers", "invoice:data.pin", "hides invoice:data.pin "},
+	} {
+		in := input{"type": "invoice", "scope_id": scope, "strict": true, c.parameter: c.text}
+		got, err := s.examine(ann, in)
+		if err != nil || !strings.Contains(got.Warning, c.want) || (got.Warning == "") != (c.want == "") {
+			t.Errorf("%s=%s has the warning %q, %v, want %q", c.parameter, c.text, got.Warning, err, c.want)
+		}
+
+		if got, err := s.examine(bob, in); err != nil || got.Warning != "" {
+			t.Errorf("%s=%s warns the owner with %q, %v, want no warning", c.parameter, c.text, got.Warning, err)
 		}
 	}
 }

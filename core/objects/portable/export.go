@@ -188,7 +188,7 @@ func (in *ExportInput) list() *objects.ListInput {
 }
 
 // selected returns the next objects of the export.
-func (in *ExportInput) selected(v *op.View, after urn.ID) (found objects.Matched, _ error) {
+func (in *ExportInput) selected(v *op.View, after urn.ID) (found objects.Matched, err error) {
 	list := in.list()
 	if in.AllData || !in.Indexed() || in.IDs != "" {
 		return objects.Matching(v, *list, after, in.Size(), in.ids()...)
@@ -214,7 +214,11 @@ func (in *ExportInput) selected(v *op.View, after urn.ID) (found objects.Matched
 		found.Next = walk.Last()
 	}
 
-	return found, nil
+	if len(found.Headers) == 0 {
+		found.Examination, err = list.ExamineEmpty(v)
+	}
+
+	return found, err
 }
 
 // Exported returns a version with the content that the caller may see. The caller must have the right to read the object.

@@ -40,7 +40,8 @@ type Mention struct {
 	// Parameter is the name of the parameter.
 	Parameter string
 	// Type is the type of a subquery or of referrers. It is empty for the type of the query.
-	Type  string
+	Type string
+	// Route is nil if only the type is in question.
 	Route Route
 	Role  Role
 	// Values are literals, without null.

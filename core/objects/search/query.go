@@ -31,8 +31,9 @@ type Query struct {
 	warning  string
 	// selected are the indexes of the paths whose values Options.Collect gets.
 	selected []int
-	// hidden are the selected paths that NoteMask has found.
-	hidden []int
+	// hidden are the paths that NoteMask has found, and hiddenInner the ones from NoteHiddenIn.
+	hidden      []int
+	hiddenInner []string
 	// subqueries belong to the filter, until Resolve has put their values into it.
 	subqueries []*Subquery
 	// pair has the positions of two selected values whose pairs are groups; nil without them.
