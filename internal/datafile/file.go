@@ -165,8 +165,14 @@ func (f *File) Each(fn func(Record) error) error {
 // Reshape makes Each pass the objects of a JSON file through a function.
 func (f *File) Reshape(fn func(canon.Value) canon.Value) { f.reshape = fn }
 
-// Omit makes Each leave some paths out of the rows of a table. The keys are lines.
-func (f *File) Omit(paths map[int][][]string) { f.omitted = paths }
+// Omit makes Each leave some paths out of the row in a line of a table.
+func (f *File) Omit(line int, paths ...[]string) {
+	if f.omitted == nil {
+		f.omitted = map[int][][]string{}
+	}
+
+	f.omitted[line] = append(f.omitted[line], paths...)
+}
 
 func (f *File) withoutOmitted(record Record) Record {
 	paths := f.omitted[record.Line]

@@ -42,6 +42,8 @@ type census struct {
 	notBoolean, withoutZone sighting
 	// null is a cell such as NA.
 	null sighting
+	// shortened is a cell such as 1.23457E+11.
+	shortened sighting
 	// hasUnquoted reports whether a cell other than NA and NULL is not in quotes, or in a workbook not a text.
 	hasUnquoted, hasNULL bool
 }
@@ -98,6 +100,10 @@ func (c *Column) observe(line int, cell string, isText bool) {
 	s.hasUnquoted = s.hasUnquoted || (!isText && cell != "NA" && cell != "NULL")
 	if !isBoolean(cell) {
 		s.notBoolean.see(line, cell)
+	}
+
+	if s.shortened.line == 0 && isShortenedInteger(cell) {
+		s.shortened.see(line, cell)
 	}
 
 	if n, ok := number(cell, c.decimal); ok && isPlain(n) {
@@ -217,6 +223,11 @@ func (s *Stored) Add(v canon.Value) {
 // IsEmpty reports whether there are no values.
 func (s *Stored) IsEmpty() bool { return len(s.kinds) == 0 }
 
+// HasTextsAndJSON reports whether some values are texts, and others are lists or JSON objects.
+func (s *Stored) HasTextsAndJSON() bool {
+	return slices.Contains(s.kinds, Text) && slices.Contains(s.kinds, Nested)
+}
+
 // Kind returns the kind of the values. Texts beside another kind do not count if no cell could stand for both, as with 100 and "A7".
 // The result is empty if there are no values, or they are mixed in another way, as with 100 and "200".
 func (s *Stored) Kind() Kind {
@@ -306,6 +317,9 @@ func (c *Column) Note() string {
 
 	switch s := c.seen; {
 	case c.Kind == Skip:
+	case s.shortened.line != 0 && (c.details.IsInteger || c.Kind == Text):
+		return fmt.Sprintf("column %q has %q in line %d, which can be a long number that a spreadsheet has rounded; "+
+			"compare it with the source", c.Name, s.shortened.text, s.shortened.line)
 	case c.remark != "":
 		return c.remark
 	case c.hasTimes() || (c.IsDeclared() && c.Kind == Number):

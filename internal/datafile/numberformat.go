@@ -157,7 +157,9 @@ func spellNumber(stored string, n float64) (text string, isRounded bool) {
 
 	size := math.Abs(n)
 	if allDigits(strings.TrimPrefix(stored, "-")) && size < longest {
-		return stored, size >= longID && len(parseDecimal(stored).digits) <= maxDigits
+		isFloat := size >= 1<<53 && stored == strconv.FormatFloat(n, 'f', 0, 64) // pandas converts integers to these
+
+		return stored, isFloat || (size >= longID && len(parseDecimal(stored).digits) <= maxDigits)
 	}
 
 	rounded := strconv.FormatFloat(n, 'e', maxDigits-1, 64)

@@ -2,6 +2,7 @@ package datafile
 
 import (
 	"math"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -69,6 +70,13 @@ func parseDecimal(n string) decimal {
 		return decimal{}
 	}
 	return decimal{mantissa[0] == '-', digits, exponent - int64(len(fraction)) + int64(len(padded)-len(digits))}
+}
+
+var shortenedInteger = regexp.MustCompile(`^-?\d[.,]\d+E\+0?(1[1-9]|2\d)$`)
+
+// isShortenedInteger reports whether a cell is spelled as spreadsheets save an integer of 12 or more digits.
+func isShortenedInteger(cell string) bool {
+	return strings.Contains(cell, "E+") && shortenedInteger.MatchString(cell)
 }
 
 // fewestDigits is the number of digits of a fraction that a spreadsheet saves at least, in its default format.

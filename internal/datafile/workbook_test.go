@@ -129,6 +129,7 @@ func TestReadableWorkbooks(t *testing.T) {
 			options: columns("a=:number"), want: `{"a":1.234} {"a":1234.5}`,
 		},
 		{book: book{rows: rowOf(styled(0, "1.23456789012346E+18"))}, want: `{"a":"1234567890123460000"}`, note: "15 digits"},
+		{book: book{rows: rowOf(styled(0, "9007199254740992"))}, want: `{"a":"9007199254740992"}`, note: "15 digits"},
 		{book: book{rows: rowOf(typed("str", "42"), typed("b", "1"))}, want: `{"a":"42","b":true}`, note: "in the workbook"},
 		{
 			book: book{rows: rowOf(typed("s", "0"), `<c t="inlineStr"><is><t>東</t><rPh><t>ひ</t></rPh></is></c>`)},

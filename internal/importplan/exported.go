@@ -160,13 +160,17 @@ func (d *Destination) pairs(ctx context.Context, k *key, rows [][]byte) (found [
 
 	var failure error
 	for _, owner := range owners {
-		more, err := d.pairsOf(ctx, owner, k, byOwner[owner])
-		found = append(found, more...)
-		failure = cmp.Or(failure, err)
+		for some := range slices.Chunk(byOwner[owner], filterValues/len(k.paths)) {
+			more, err := d.pairsOf(ctx, owner, k, some)
+			found = append(found, more...)
+			failure = cmp.Or(failure, err)
+		}
 	}
 
-	if failure != nil && found == nil { // it does not stop the import
-		d.Note("the stored objects could not be read, so columns such as id and updated_at of an export become data")
+	if failure != nil && found == nil && !d.cannotCompare { // it does not stop the import
+		d.cannotCompare = true
+		d.Note("the stored objects could not be read, so columns such as id and updated_at of an export can become " +
+			"data, and later changes are replaced without a warning")
 	}
 
 	return found
@@ -188,23 +192,32 @@ func (d *Destination) ownerOf(row []byte) urn.ID {
 func (d *Destination) pairsOf(ctx context.Context, owner urn.ID, k *key, rows [][]byte) (found []pair, _ error) {
 	byKey := map[string]canon.Value{}
 
-	var values []canon.Value
+	values := make([][]canon.Value, len(k.paths))
 	for _, row := range rows {
-		if name := k.values(row); name != nil {
-			data, _ := canon.Parse(row) // the reader has parsed it
-			byKey[string(name)] = data
-			values = append(values, datafile.ValueAt(data, k.paths[0].path))
+		name := k.values(row)
+		if name == nil {
+			continue
+		}
+
+		data, _ := canon.Parse(row) // the reader has parsed it
+		byKey[string(name)] = data
+		for i, p := range k.paths {
+			values[i] = append(values[i], datafile.ValueAt(data, p.path))
 		}
 	}
 
 	f := &finder{runner: actingRunner{d.inOrg(), owner}, objectType: k.Type, path: k.paths[0].path}
+	for i := 1; i < len(k.paths); i++ {
+		f.narrow(k.paths[i].path, values[i])
+	}
+
 	f.found = func(o *objects.Object, data canon.Value) {
 		if row, ok := byKey[string(k.values(o.Data))]; ok && len(found) < len(rows) {
 			found = append(found, pair{row, data, o})
 		}
 	}
 
-	err := f.equalTo(ctx, values)
+	err := f.equalTo(ctx, values[0])
 
 	return found, err
 }
@@ -313,9 +326,10 @@ func (p *Plan) skipProperties(ctx context.Context, k *key) error {
 			}
 		}
 
+		err := p.readRecordStamps()
 		file.Reshape(p.withoutProperties)
 
-		return nil
+		return err
 	}
 
 	for _, c := range file.Columns {

@@ -14,20 +14,13 @@ import (
 // ignoredProperty returns the column that has a property of the objects, or nil.
 func (p *Plan) ignoredProperty(name string) *datafile.Column {
 	for _, c := range p.file.Columns {
-		if c.Kind == datafile.Skip && slices.Equal(p.given[c], []string{name}) {
+		isIgnored := c.Kind == datafile.Skip || slices.Equal(c.Path, []string{asideName(name)})
+		if isIgnored && slices.Equal(p.given[c], []string{name}) {
 			return c
 		}
 	}
 
 	return nil
-}
-
-// noteVersions points out that an import by key does not compare the versions in an export.
-func (p *Plan) noteVersions() {
-	if p.ignoredProperty("version") != nil {
-		p.destination.Note("an import by key also replaces changes that were made since the export; " +
-			"weir import --by-id keeps them")
-	}
 }
 
 // omitRedacted leaves the paths out of each row that its column redacted lists, since their cells are masks.
@@ -37,7 +30,7 @@ func (p *Plan) omitRedacted() error {
 		return nil
 	}
 
-	byLine := map[int][][]string{}
+	rows := 0
 	byCell := map[string]HiddenPaths{}
 	err := p.file.EachRow(func(r datafile.Row) error {
 		cell := r.Cell(c)
@@ -46,19 +39,19 @@ func (p *Plan) omitRedacted() error {
 		}
 
 		if hidden := byCell[cell]; hidden != nil {
-			byLine[r.Line] = hidden
+			p.file.Omit(r.Line, hidden...)
+			rows++
 		}
 
 		return nil
 	})
-	if err != nil || len(byLine) == 0 {
+	if err != nil || rows == 0 {
 		return err
 	}
 
-	p.file.Omit(byLine)
 	p.destination.Warn(op.GuardFinding{
 		Code:   "cells-redacted",
-		Detail: fmt.Sprintf("%d rows list fields in the column redacted, and these fields are not imported", len(byLine)),
+		Detail: fmt.Sprintf("%d rows list fields in the column redacted, and these fields are not imported", rows),
 		Fix:    "to change them, export the objects as a user who can read them",
 	})
 

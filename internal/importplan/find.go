@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/search"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/internal/datafile"
 )
 
@@ -25,6 +26,8 @@ type finder struct {
 	where      objects.Where
 	objectType string
 	path       []string
+	// also continues each filter with further conditions.
+	also string
 	// found is called with each object and its parsed data.
 	found func(*objects.Object, canon.Value)
 }
@@ -35,17 +38,27 @@ func quotedLiteral(text string) string { return "'" + strings.ReplaceAll(text, "
 
 // equalTo finds the objects that have one of some texts or numbers.
 func (f *finder) equalTo(ctx context.Context, values []canon.Value) error {
-	var literals []string
-	for _, v := range values {
-		if v.Kind == canon.String {
-			literals = append(literals, quotedLiteral(v.Text))
-		} else {
-			literals = append(literals, string(v.Append(nil)))
-		}
-	}
+	return f.inChunks(ctx, literalsOf(values), filterValues, func(some []string) string {
+		return f.subject() + " IN (" + strings.Join(some, ",") + ")" + f.also
+	})
+}
 
-	return f.inChunks(ctx, literals, filterValues, func(some []string) string {
-		return f.subject() + " IN (" + strings.Join(some, ",") + ")"
+// narrow makes equalTo also require one of some values at another path, if a filter has room for them.
+func (f *finder) narrow(path []string, values []canon.Value) {
+	subject := append(search.Path{search.Data}, path...).String()
+	condition := " AND " + subject + " IN (" + strings.Join(slicesx.SortUnique(literalsOf(values)), ",") + ")"
+	if len(f.also)+len(condition) <= filterBytes/2 {
+		f.also += condition
+	}
+}
+
+func literalsOf(values []canon.Value) []string {
+	return slicesx.Map(values, func(v canon.Value) string {
+		if v.Kind == canon.String {
+			return quotedLiteral(v.Text)
+		}
+
+		return string(v.Append(nil))
 	})
 }
 
@@ -63,10 +76,11 @@ func (f *finder) like(ctx context.Context, texts []string) error {
 
 // inChunks runs the filters that join makes of some parts at a time. It omits a part that no filter can hold.
 func (f *finder) inChunks(ctx context.Context, parts []string, most int, join func([]string) string) error {
-	parts = slices.DeleteFunc(parts, func(part string) bool { return len(part) > filterBytes })
+	room := filterBytes - len(f.also)
+	parts = slices.DeleteFunc(parts, func(part string) bool { return len(part) > room })
 	for len(parts) > 0 {
 		n := 0
-		for size := 0; n < min(len(parts), most) && size+len(parts[n]) <= filterBytes; n++ {
+		for size := 0; n < min(len(parts), most) && size+len(parts[n]) <= room; n++ {
 			size += len(parts[n]) + len(" OR ")
 		}
 

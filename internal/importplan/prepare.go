@@ -40,6 +40,8 @@ type Plan struct {
 	given map[*datafile.Column][]string
 	// properties are the members of a JSON file that are not imported.
 	properties []string
+	// stamps has an entry for each record of an export that shows the state of its objects.
+	stamps []stamp
 	// Aside are the paths that the records have only for Options.Read. The caller must remove them.
 	Aside [][]string
 }
@@ -157,7 +159,6 @@ func (p *Plan) prepareTable(ctx context.Context) ([]wantedReference, error) {
 		return nil, err
 	}
 
-	p.noteVersions()
 	if err := p.omitRedacted(); err != nil {
 		return nil, err
 	}
@@ -180,7 +181,19 @@ func (p *Plan) prepareTable(ctx context.Context) ([]wantedReference, error) {
 		}
 	}
 
-	return wanted, d.keepStoredSpellings(ctx, p.file, k)
+	if err := d.keepStoredSpellings(ctx, p.file, k); err != nil {
+		return nil, err
+	}
+
+	if err := p.keepStoredTexts(ctx, k, stored); err != nil {
+		return nil, err
+	}
+
+	if err := p.readTableStamps(); err != nil {
+		return nil, err
+	}
+
+	return wanted, p.warnOfLaterChanges(ctx, k)
 }
 
 // prepareRecords checks the keys of a JSON file or a package.
@@ -195,9 +208,15 @@ func (p *Plan) prepareRecords(ctx context.Context) error {
 			return err
 		}
 
-		if p.file.Format == datafile.JSON {
-			return p.skipProperties(ctx, k)
+		if p.file.Format != datafile.JSON {
+			continue
 		}
+
+		if err := p.skipProperties(ctx, k); err != nil {
+			return err
+		}
+
+		return p.warnOfLaterChanges(ctx, k)
 	}
 
 	return nil

@@ -59,7 +59,7 @@ var (
 		"use --no-verify to import it as it is", "import it with weir import, which can skip the check",
 		"name it with --org", "name it in the call",
 		"--key", "the key",
-		"weir import --by-id keeps", "an import by ID with weir import keeps",
+		"use weir import --by-id", "import by ID with weir import",
 		"use --match-columns", "turn on the matching of columns",
 		"give --sheet one of", "choose one of",
 		"use --sheet", "choose it",

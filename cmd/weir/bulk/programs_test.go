@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"strings"
 	"testing"
 
 	"github.com/xuri/excelize/v2"
@@ -102,8 +103,8 @@ func TestUnchangedExportsChangeNothing(t *testing.T) {
 	w := newWorld(t)
 	artist := w.ann.createOfType("artist", `{"name":"Queen"}`)
 	w.ann.createOfType("album", fmt.Sprintf(`{"sku":"A","artist_id":%q,"text":"a\r\nb","n":3.0,"mixed":100,`+
-		`"at":"2027-01-31 14:30:00","lines":[{"n":1}],"version":"first"}`, artist))
-	w.ann.createOfType("album", `{"sku":"B","mixed":"200"}`)
+		`"at":"2027-01-31 14:30:00","lines":[{"n":1}],"version":"first","tags":[1]}`, artist))
+	w.ann.createOfType("album", `{"sku":"B","mixed":"200","tags":"[1]"}`)
 	w.ann.createOfType("album", `{"sku":"C","mixed":"x"}`)
 	w.Call(w.root, "contract.set", `{"type":"album","mode":"warn",`+
 		`"references":[{"path":"data.artist_id","type":"artist"}],`+
@@ -131,4 +132,44 @@ func TestUnchangedExportsChangeNothing(t *testing.T) {
 	// The columns of another system stay data.
 	w.ann.importText(0, "album", "sku,id,updated_at\nC,7,2020-01-01T00:00:00.000000Z", "--key", "sku")
 	testkit.Contains(t, w.ann.data("album"), `{"id":7,"mixed":"x","sku":"C","updated_at":"2020-01-01T00:00:00.000000Z"}`)
+}
+
+func TestAnOldExportWarnsOfLaterChanges(t *testing.T) {
+	t.Parallel()
+
+	w := newWorld(t)
+	w.constrain(w.root, `{"type":"stock","name":"place","paths":["data.site","data.sku"],"per":"creator"}`)
+	w.ann.importText(0, "stock", "site,sku,n\nx,A,1\nx,B,2\ny,B,3\n", "--parallel", "1")
+
+	w.ann.weir(0, "export", w.path("ids.csv"), "--type", "stock", "--with-id")
+	in := portable.RenderInput{Format: "csv", Columns: "updated_at,data.site,data.sku,data.n"}
+	in.Type = "stock"
+	console, _ := w.ann.render(in, nil)
+
+	in.Format = "json"
+	consoleJSON, _ := w.ann.render(in, nil)
+
+	// Only the second row has a value that has changed.
+	w.ann.importText(0, "stock", "site,sku,n,note\nx,A,1,new\nx,B,20,\n", "--key", "place")
+	for _, file := range []string{w.read("ids.csv"), console, consoleJSON} {
+		out := w.ann.importText(0, "stock", file, "--key", "place", "--dry-run")
+		testkit.Contains(t, out, "replace the newer values: line 3;", "(rows-outdated)", "1 to update")
+	}
+
+	w.ann.importText(0, "stock", console, "--key", "place")
+	if out := w.ann.importText(0, "stock", console, "--key", "place"); strings.Contains(out, "warning") {
+		t.Errorf("a repeated import printed %q, want no warning", out)
+	}
+}
+
+func TestRoundedIntegersGetANote(t *testing.T) {
+	t.Parallel()
+
+	w := newWorld(t)
+	w.Call(w.root, "contract.set", `{"type":"part","schema":{"properties":`+
+		`{"n":{"type":"integer"},"code":{"type":"string"},"mass":{"type":"number"}}}}`)
+
+	out := w.ann.importText(0, "part", "n,code,mass\n9.00719925474099E+015,4.00638E+12,6.02E+23\n")
+	testkit.Contains(t, out, `column "n" has "9.00719925474099E+015" in line 2`, `column "code" has "4.00638E+12"`)
+	equal(t, strings.Count(out, "rounded"), 2)
 }

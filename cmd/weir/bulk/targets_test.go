@@ -206,7 +206,7 @@ func TestMasksInAnExportAreNotImportedByKey(t *testing.T) {
 	const file = "id,version,redacted,data.n,data.number\n%s,1,\"[\"\"data.number\"\"]\",1,***1\n%s,1,,2,5222"
 
 	out := w.ann.importText(0, "card", fmt.Sprintf(file, first, second), "--key", "n")
-	testkit.Contains(t, out, "1 updated, 1 unchanged", "cells-redacted", "--by-id keeps them")
+	testkit.Contains(t, out, "1 updated, 1 unchanged", "cells-redacted")
 	testkit.Contains(t, w.ann.data("card"), `"4111"`, `"5222"`)
 }
 
