@@ -72,15 +72,23 @@ type renderer struct {
 	from    position
 	// held is the memory of the listed and the included objects.
 	held int
+	// filled has the positions of the columns that have a value in the part.
+	filled map[int]bool
 }
 
 func (r *renderer) page(ctx context.Context, limit int) (op.Page[portable.FilePart], error) {
 	r.held = 0
+	r.filled = map[int]bool{}
 	list, err := r.list(ctx, limit)
 	if err != nil {
 		return op.Page[portable.FilePart]{}, err
 	}
+
 	part, err := r.part(&list)
+	if err == nil && r.in.Cursor == "" {
+		err = r.examineEmptyColumns(ctx, &list)
+	}
+
 	var next op.Cursor
 	if list.NextCursor != "" {
 		next = op.Cursor(fmt.Sprintf(positionFormat, r.from.revision, r.from.written+uint64(len(list.Items)), string(list.NextCursor)))
@@ -185,9 +193,10 @@ func (r *renderer) row(object *objects.Object, included targets, written int) (x
 	}
 
 	var encoded []byte
-	for _, c := range r.columns {
+	for i, c := range r.columns {
 		cell, hidden := included.cell(o, c.route)
 		encoded = cell.Append(encoded[:0])
+		r.filled[i] = r.filled[i] || hasValue(cell)
 
 		x.cells = append(x.cells, cell)
 		x.size += len(encoded)
