@@ -44,7 +44,15 @@ func TestPostgresMirrorFollows(t *testing.T) {
 	m.changeScopesAndRules()
 	m.interrupt(mirror)
 
+	stopped := []string{"--type", "note", "--all-data", "--schema", "stopped"}
+	m.copyOnce(0, m.auditor.token, stopped...)
+	m.copyOnce(4, m.reader.token, stopped...)
+	m.expectSQL("SELECT count(*) > 0 FROM stopped.note", "t")
+
 	m.call(m.Root, "DELETE /v1/principals/"+m.auditor.id+"/permissions/data.read", "")
+	expect(t, m.copyOnce(4, m.auditor.token, stopped...), "were emptied")
+	m.expectSQL("SELECT count(*) FROM stopped.note", "0")
+
 	m.awaitOutput(everything, "were emptied")
 	m.expectSQL("SELECT outdated, (SELECT count(*) FROM everything.note) FROM everything.weir_mirror", "t|0")
 }

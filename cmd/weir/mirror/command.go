@@ -80,7 +80,12 @@ func run(c *cobra.Command, target *remote.Target, o options) error {
 		return explain(m.followUntilStopped(c.Context()))
 	}
 
-	return explain(m.copyOnce(c.Context()))
+	err = m.copyOnce(c.Context())
+	if lacksReadData(err) {
+		m.stop(c.Context(), err)
+	}
+
+	return explain(err)
 }
 
 // check returns a usage error for the first wrong flag.

@@ -14,12 +14,21 @@ import (
 // stop stores that the tables no longer follow, after a final error. Without data.read, a list with all_data has no
 // objects, so it then empties them.
 func (m *mirror) stop(ctx context.Context, cause error) {
+	hasLostData := m.allData && lacksReadData(cause)
+	if m.claimed == nil && hasLostData && m.source != nil { // the tables can be from an earlier run
+		m.claimed = new(m.source.origin)
+	}
+
 	if m.claimed == nil {
 		return
 	}
 
 	err := m.markOutdated(ctx)
-	if err == nil && m.allData && lacksReadData(cause) {
+	if err == nil && len(m.tables) == 0 {
+		return
+	}
+
+	if err == nil && hasLostData {
 		if err = m.empty(ctx); err == nil {
 			m.report.printLine("warning: the tables were emptied, because the caller has lost data.read")
 			return
@@ -41,7 +50,8 @@ func lacksReadData(err error) bool {
 		strings.Contains(fmt.Sprint(f.Member("missing_permissions")), string(op.ReadData))
 }
 
-// markOutdated loads the stored states first, because a failed transaction may have changed them in memory.
+// markOutdated loads the stored states first, because a failed transaction may have changed them in memory. It leaves
+// the tables of other origins alone, and creates none.
 func (m *mirror) markOutdated(ctx context.Context) (err error) {
 	if m.db == nil || m.db.IsClosed() {
 		if m.db, err = openDatabase(ctx, m.config, m.schema); err != nil {
@@ -53,6 +63,15 @@ func (m *mirror) markOutdated(ctx context.Context) (err error) {
 
 	return pgx.BeginFunc(ctx, m.db, func(tx pgx.Tx) error {
 		for _, objectType := range m.objectTypes {
+			stored, err := m.db.loadState(ctx, tx, tableName(objectType))
+			if err != nil {
+				return err
+			}
+
+			if !stored.origin.matches(*m.claimed) {
+				continue
+			}
+
 			t, err := m.db.claim(ctx, tx, objectType, *m.claimed, false)
 			if err != nil {
 				return err
