@@ -171,7 +171,7 @@ func (e *queryExaminer) hasObjectsOutside(typ string, contracts []*contract.Cont
 // examine adds the findings of a mention.
 func (e *queryExaminer) examine(m search.Mention) {
 	pointer := "/" + m.Parameter
-	if m.Type != "" {
+	if m.Type != "" && (m.Route != nil || e.in.Strict || e.resemblesContract(m.Type)) {
 		e.checkType(m.Type, pointer)
 	}
 
@@ -228,12 +228,7 @@ func (e *queryExaminer) checkType(name, pointer string) {
 		return
 	}
 
-	var org urn.ID
-	if len(e.orgs) == 1 {
-		org = e.orgs[0]
-	}
-
-	found := ofDataType(e.v, name, cmp.Or(org, op.Personal), pointer)
+	found := ofDataType(e.v, name, onlyOrg(e.orgs), pointer)
 	if found == nil && e.typeOf(e.in.Type).fields != nil {
 		found = []finding{{
 			Code: "type-unknown", Pointer: pointer,
@@ -243,6 +238,28 @@ func (e *queryExaminer) checkType(name, pointer string) {
 	}
 
 	e.add(found...)
+}
+
+// resemblesContract reports whether another type with a similar name has a contract. Unlike checkType, it reads no
+// objects, which would make each empty list slow.
+func (e *queryExaminer) resemblesContract(name string) bool {
+	types := typesWithContracts(e.v, onlyOrg(e.findOrgs()))
+	if slices.Contains(types, name) {
+		return false
+	}
+
+	_, ok := closestName(name, types)
+
+	return ok
+}
+
+// onlyOrg returns the organization in a list of one, or else op.Personal.
+func onlyOrg(orgs []urn.ID) urn.ID {
+	if len(orgs) != 1 {
+		return op.Personal
+	}
+
+	return cmp.Or(orgs[0], op.Personal)
 }
 
 // follow checks the paths of a route, and returns the type of its last one. It returns false if that has no contract,

@@ -192,7 +192,7 @@ func countByData(v *op.View, list *ListInput, in *CountInput) (Counted, error) {
 
 	q.useMemory(0)
 
-	e, err := list.examine(v, &q.Query, list.typeIfEmpty(found.Count == 0))
+	e, err := list.examine(v, &q.Query, list.typeIfEmpty(v, found.Count == 0))
 	if err != nil {
 		return Counted{}, err
 	}

@@ -129,7 +129,8 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Object]]{
 		return page, err
 	}
 
-	e, err := in.examine(v, q, slices.Concat(b.related.mentions, in.typeIfEmpty(len(page.Items) == 0)))
+	isEmpty := len(page.Items) == 0 && in.Cursor == "" && page.NextCursor == ""
+	e, err := in.examine(v, q, slices.Concat(b.related.mentions, in.typeIfEmpty(v, isEmpty)))
 	e.warning = cmp.Or(e.warning, hiddenWarning(b.related.hidden.AllHidden()))
 
 	return WithExamination(page, e), err

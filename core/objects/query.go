@@ -255,7 +255,7 @@ func Matching(v *op.View, in ListInput, after urn.ID, limit int, only ...urn.ID)
 	}
 
 	out.OffersOmitted = q.offersOmitted
-	out.Examination, err = in.examine(v, &q.Query, in.typeIfEmpty(len(out.Headers) == 0))
+	out.Examination, err = in.examine(v, &q.Query, in.typeIfEmpty(v, after == "" && out.Headers == nil))
 
 	return out, err
 }

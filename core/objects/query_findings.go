@@ -63,7 +63,7 @@ func (in *ListInput) examine(v *op.View, q *search.Query, further []search.Menti
 
 	switch {
 	case len(all) > 0 && in.Strict:
-		return Examination{}, RefusedAsStrict(all)
+		return Examination{}, refusedAsStrict(all)
 	case len(all) > 0:
 		return Examination{all, cmp.Or(q.Warning(), all[0].Warning())}, nil
 	case in.Strict && omitted != "":
@@ -74,8 +74,10 @@ func (in *ListInput) examine(v *op.View, q *search.Query, further []search.Menti
 }
 
 // typeIfEmpty returns a mention of the type if the answer is empty. Any object shows that the type is spelled right.
-func (in *ListInput) typeIfEmpty(isEmpty bool) []search.Mention {
-	if !isEmpty || in.Type == "" {
+// The check knows only the objects of an ordinary list, so it does not suit a call that can find others.
+func (in *ListInput) typeIfEmpty(v *op.View, isEmpty bool) []search.Mention {
+	findsOthers := in.AllData || in.Include != "" || in.EnvironmentID != "" || in.Through != "" || v.PublicIn != ""
+	if !isEmpty || in.Type == "" || findsOthers || v.Past() {
 		return nil
 	}
 
@@ -84,7 +86,7 @@ func (in *ListInput) typeIfEmpty(isEmpty bool) []search.Mention {
 
 // ExamineEmpty returns the findings of a list that has needed no query, and has no objects.
 func (in *ListInput) ExamineEmpty(v *op.View) (Examination, error) {
-	return in.examine(v, nil, in.typeIfEmpty(true))
+	return in.examine(v, nil, in.typeIfEmpty(v, true))
 }
 
 // hiddenWarning returns the warning for the paths that a query has read through a mask; empty for none. It is not a
@@ -107,8 +109,8 @@ func firstMistake(q *search.Query) string {
 	return q.SkippedTimes()
 }
 
-// RefusedAsStrict is op.RefusedAsStrict for the parameters of a query.
-func RefusedAsStrict(all []op.GuardFinding) *fault.Fault {
+// refusedAsStrict is op.RefusedAsStrict for the parameters of a query.
+func refusedAsStrict(all []op.GuardFinding) *fault.Fault {
 	f := fault.New(fault.ValidationFailed, "strict allows no findings: %s", all[0].Warning())
 	for _, x := range all {
 		f = f.At(fault.Item{Parameter: x.Pointer[1:], Code: x.Code, Detail: x.Warning()})

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/optional"
@@ -32,23 +33,18 @@ func hasValue(cell canon.Value) bool {
 func (r *renderer) examineEmptyColumns(ctx context.Context, page *objectPage) error {
 	all := optional.Or(page.Findings, nil)
 	for _, filter := range r.filtersOfEmptyColumns() {
-		found, err := r.findingsOf(ctx, filter)
+		found, warning, err := r.findingsOf(ctx, filter)
 		if err != nil {
 			return err
 		}
 
 		all = append(all, found...)
+		page.Warning = cmp.Or(page.Warning, warning)
 	}
 
-	switch {
-	case len(all) == 0:
-		return nil
-	case r.in.Strict:
-		return objects.RefusedAsStrict(all)
+	if len(all) > 0 {
+		page.Findings = new(all[:min(len(all), objects.MaxQueryFindings)])
 	}
-
-	page.Findings = new(all[:min(len(all), objects.MaxQueryFindings)])
-	page.Warning = cmp.Or(page.Warning, all[0].Warning())
 
 	return nil
 }
@@ -74,18 +70,28 @@ func (r *renderer) filtersOfEmptyColumns() (filters []string) {
 	return filters
 }
 
-// findingsOf returns the findings of a filter as findings of the columns.
-func (r *renderer) findingsOf(ctx context.Context, filter string) (found []op.GuardFinding, _ error) {
-	in := objects.ListInput{Type: r.in.Type, AllData: r.in.AllData}
+// findingsOf returns the findings of a filter as findings of the columns, with the warning for them.
+func (r *renderer) findingsOf(ctx context.Context, filter string) (found []op.GuardFinding, warning string, _ error) {
+	// With deleted objects, the empty answer gets no finding about the type.
+	in := objects.ListInput{Type: r.in.Type, AllData: r.in.AllData, Include: "tombstoned"}
 	in.Where = objects.Where{Filter: filter, ScopeID: r.in.ScopeID}
-	page, err := objects.List.Call(ctx, r.caller, in)
+	in.Strict = r.in.Strict
 
-	for _, f := range optional.Or(page.Findings, nil) {
-		if f.Pointer == "/filter" {
-			f.Pointer = "/columns"
-			found = append(found, f)
+	page, err := objects.List.Call(ctx, r.caller, in)
+	if f, ok := fault.Of(err); ok && f.Code == fault.ValidationFailed {
+		for i := range f.Items {
+			f.Items[i].Parameter = "columns"
 		}
 	}
 
-	return found, err
+	found = optional.Or(page.Findings, nil)
+	for i := range found {
+		found[i].Pointer = "/columns"
+	}
+
+	if found != nil || in.Strict {
+		warning = page.Warning
+	}
+
+	return found, warning, err
 }

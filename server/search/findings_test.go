@@ -95,7 +95,6 @@ func TestQueriesAreComparedWithTheirContracts(t *testing.T) {
 		{"group_by", "data.status,month(data.total)", "value-impossible /group_by"},
 		{"sum", "data.title", "value-impossible /sum"},
 		{"type", "albums", `type-unknown /type: write the type "album"`},
-		{"type", "reviews", `type-unknown /type: write the type "review"`},
 		{"type", "musician", ""},
 	} {
 		in := input{"type": "album", c.parameter: c.text}
@@ -112,6 +111,21 @@ func TestQueriesAreComparedWithTheirContracts(t *testing.T) {
 		if _, err := s.examine(ann, in); fault.Is(err, fault.ValidationFailed) != (c.want != "") {
 			t.Errorf("%s=%s with strict returned %v, want a refusal only with a finding", c.parameter, c.text, err)
 		}
+	}
+}
+
+func TestStrictComparesAnEmptyTypeWithThoseInUse(t *testing.T) {
+	t.Parallel()
+
+	s := newMusicStore(t)
+	if _, err := s.examine(ann, input{"type": "reviews", "strict": true}); !fault.Is(err, fault.ValidationFailed) {
+		t.Errorf("a strict list of a misspelled type returned %v, want validation-failed", err)
+	}
+
+	s.must(ann, "object.delete", input{"id": s.create(ann, "albums", input{})})
+	deleted := input{"type": "albums", "include": "tombstoned", "filter": "version = 9", "strict": true}
+	if _, err := s.examine(ann, deleted); err != nil {
+		t.Errorf("a strict list of a type with only deleted objects returned %v, want no error", err)
 	}
 }
 

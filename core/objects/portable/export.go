@@ -214,7 +214,7 @@ func (in *ExportInput) selected(v *op.View, after urn.ID) (found objects.Matched
 		found.Next = walk.Last()
 	}
 
-	if len(found.Headers) == 0 {
+	if after == "" && found.Headers == nil {
 		found.Examination, err = list.ExamineEmpty(v)
 	}
 
