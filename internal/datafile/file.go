@@ -94,8 +94,8 @@ type File struct {
 	notes   []string
 	// reshape changes the data of JSON objects; nil if they stay as they are.
 	reshape func(canon.Value) canon.Value
-	// omitted is set by Omit.
-	omitted map[int][][]string
+	// edits is set by Edit.
+	edits map[int][]func(canon.Value) canon.Value
 }
 
 // Scan parses a whole file. The error states the line, the cause and the fix.
@@ -142,7 +142,7 @@ func ScanWithin(content *io.SectionReader, o Options, limits Limits) (*File, err
 // Each calls fn with each record, until it returns an error.
 func (f *File) Each(fn func(Record) error) error {
 	if f.Format == CSV {
-		return f.table.each(f.text, func(record Record) error { return fn(f.withoutOmitted(record)) })
+		return f.table.each(f.text, func(record Record) error { return fn(f.edited(record)) })
 	}
 
 	r, err := f.text.open()
@@ -165,24 +165,24 @@ func (f *File) Each(fn func(Record) error) error {
 // Reshape makes Each pass the objects of a JSON file through a function.
 func (f *File) Reshape(fn func(canon.Value) canon.Value) { f.reshape = fn }
 
-// Omit makes Each leave some paths out of the row in a line of a table.
-func (f *File) Omit(line int, paths ...[]string) {
-	if f.omitted == nil {
-		f.omitted = map[int][][]string{}
+// Edit makes Each pass the row in a line of a table through a function.
+func (f *File) Edit(line int, fn func(canon.Value) canon.Value) {
+	if f.edits == nil {
+		f.edits = map[int][]func(canon.Value) canon.Value{}
 	}
 
-	f.omitted[line] = append(f.omitted[line], paths...)
+	f.edits[line] = append(f.edits[line], fn)
 }
 
-func (f *File) withoutOmitted(record Record) Record {
-	paths := f.omitted[record.Line]
-	if paths == nil || record.Err != nil {
+func (f *File) edited(record Record) Record {
+	edits := f.edits[record.Line]
+	if edits == nil || record.Err != nil {
 		return record
 	}
 
 	data, _ := canon.Parse(record.Data) // it is canonical
-	for _, path := range paths {
-		data = Without(data, path)
+	for _, edit := range edits {
+		data = edit(data)
 	}
 
 	record.Data = data.Append(nil)

@@ -29,8 +29,6 @@ type Destination struct {
 	// Note gets what was guessed or skipped, and Warn what is probably a mistake.
 	Note func(string)
 	Warn func(op.GuardFinding)
-	// cannotCompare reports that pairs has failed.
-	cannotCompare bool
 
 	// schemas has the contracts of the type that was looked up last.
 	schemas map[string][]*schemaWalk

@@ -1,7 +1,6 @@
 package importplan
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,7 +10,6 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/core/canon"
-	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/search"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -134,92 +132,6 @@ func (d *Destination) removePrefixes(columns []*datafile.Column, k *key) {
 	if ignored != nil {
 		d.Note(IgnoredProperties + strings.Join(ignored, ", "))
 	}
-}
-
-// pair is the data of a row, and the object that has its key.
-type pair struct {
-	row, data canon.Value
-	object    *objects.Object
-}
-
-// pairs returns the rows whose objects the caller, or the owner of the row, can read.
-func (d *Destination) pairs(ctx context.Context, k *key, rows [][]byte) (found []pair) {
-	ctx, cancel := context.WithTimeout(ctx, sampleTime)
-	defer cancel()
-
-	var owners []urn.ID
-	byOwner := map[urn.ID][][]byte{}
-	for _, row := range rows {
-		owner := d.ownerOf(row)
-		if byOwner[owner] == nil {
-			owners = append(owners, owner)
-		}
-
-		byOwner[owner] = append(byOwner[owner], row)
-	}
-
-	var failure error
-	for _, owner := range owners {
-		for some := range slices.Chunk(byOwner[owner], filterValues/len(k.paths)) {
-			more, err := d.pairsOf(ctx, owner, k, some)
-			found = append(found, more...)
-			failure = cmp.Or(failure, err)
-		}
-	}
-
-	if failure != nil && found == nil && !d.cannotCompare { // it does not stop the import
-		d.cannotCompare = true
-		d.Note("the stored objects could not be read, so columns such as id and updated_at of an export can become " +
-			"data, and later changes are replaced without a warning")
-	}
-
-	return found
-}
-
-// ownerOf returns the user as whom a row is imported; empty for the caller.
-func (d *Destination) ownerOf(row []byte) urn.ID {
-	if d.owner == nil {
-		return ""
-	}
-
-	data, _ := canon.Parse(row) // the reader has parsed it
-	aside := datafile.Member(data, asideName(d.owner[0]))
-	owner, _ := urn.ParsePrincipal(cmp.Or(aside.Text, datafile.ValueAt(data, d.owner).Text)) // or the row fails later
-
-	return owner
-}
-
-func (d *Destination) pairsOf(ctx context.Context, owner urn.ID, k *key, rows [][]byte) (found []pair, _ error) {
-	byKey := map[string]canon.Value{}
-
-	values := make([][]canon.Value, len(k.paths))
-	for _, row := range rows {
-		name := k.values(row)
-		if name == nil {
-			continue
-		}
-
-		data, _ := canon.Parse(row) // the reader has parsed it
-		byKey[string(name)] = data
-		for i, p := range k.paths {
-			values[i] = append(values[i], datafile.ValueAt(data, p.path))
-		}
-	}
-
-	f := &finder{runner: actingRunner{d.inOrg(), owner}, objectType: k.Type, path: k.paths[0].path}
-	for i := 1; i < len(k.paths); i++ {
-		f.narrow(k.paths[i].path, values[i])
-	}
-
-	f.found = func(o *objects.Object, data canon.Value) {
-		if row, ok := byKey[string(k.values(o.Data))]; ok && len(found) < len(rows) {
-			found = append(found, pair{row, data, o})
-		}
-	}
-
-	err := f.equalTo(ctx, values[0])
-
-	return found, err
 }
 
 // firstRows returns the data of the first rows of a file.

@@ -11,63 +11,76 @@ import (
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/internal/datafile"
 )
 
 // Some questions about an export have another answer for each row, so all rows are compared with their objects.
 
-// placedPair is a pair with the index and the line of its record.
+// placedPair is a pair with the data, the index and the line of its record.
 type placedPair struct {
 	pair
+	record      []byte
 	index, line int
 }
 
 // eachPair calls visit for the selected records that have an object, in the order of the file.
 func (p *Plan) eachPair(ctx context.Context, k *key, selects func(datafile.Record) bool, visit func(placedPair)) error {
-	var rows [][]byte
-	var places []placedPair
+	var pending []placedPair
+	var isIncomplete, hasGivenUp bool
 	compare := func() {
-		byKey := map[string]pair{}
-		for _, found := range p.destination.pairs(ctx, k, rows) {
-			byKey[string(k.values(found.object.Data))] = found
-		}
-
-		for i, place := range places {
-			if found, ok := byKey[string(k.values(rows[i]))]; ok {
-				place.pair = found
-				place.row, _ = canon.Parse(rows[i]) // the reader has parsed it
-				visit(place)
-			}
-		}
-
-		rows = nil
-		places = nil
+		found, err := p.destination.findPairs(ctx, k, slicesx.Map(pending, func(x placedPair) []byte { return x.record }))
+		isIncomplete = isIncomplete || err != nil
+		hasGivenUp = err != nil && found == nil
+		p.visitPairs(k, pending, found, visit)
+		pending = nil
 	}
 
 	index := -1
 	err := p.file.Each(func(record datafile.Record) error {
 		index++
-		if record.Err == nil && !p.destination.cannotCompare && selects(record) {
-			rows = append(rows, slices.Clone(record.Data))
-			places = append(places, placedPair{index: index, line: record.Line})
+		if record.Err == nil && !hasGivenUp && selects(record) {
+			pending = append(pending, placedPair{record: slices.Clone(record.Data), index: index, line: record.Line})
 		}
 
-		if len(rows) == filterValues {
+		if len(pending) == filterValues {
 			compare()
 		}
 
 		return ctx.Err()
 	})
-	if err == nil && rows != nil {
+	if err == nil && pending != nil {
 		compare()
+	}
+
+	if isIncomplete {
+		p.destination.Note("some stored objects could not be read, so their rows can change them without a warning")
 	}
 
 	return err
 }
 
-// keepStoredTexts omits the cells that were read as JSON, but are texts such as [1] in their objects. An export writes
-// both in the same way.
+// visitPairs calls visit for each record whose key finds one of some pairs.
+func (p *Plan) visitPairs(k *key, records []placedPair, found []pair, visit func(placedPair)) {
+	byKey := map[string]pair{}
+	for _, x := range found {
+		if x.isOwn || !p.IsKeyPerCreator() {
+			byKey[string(x.owner)+string(k.values(x.object.Data))] = x
+		}
+	}
+
+	for _, x := range records {
+		var ok bool
+		if x.pair, ok = byKey[string(p.destination.ownerOf(x.record))+string(k.values(x.record))]; ok {
+			x.row, _ = canon.Parse(x.record) // the reader has parsed it
+			visit(x)
+		}
+	}
+}
+
+// keepStoredTexts reads a cell such as [1] as a text if its object has that text. An export writes a list in the same
+// way.
 func (p *Plan) keepStoredTexts(ctx context.Context, k *key, stored map[*datafile.Column]*datafile.Stored) error {
 	columns := slices.DeleteFunc(slices.Clone(p.file.Columns), func(c *datafile.Column) bool {
 		return stored[c] == nil || !stored[c].HasTextsAndJSON() || c.Kind == datafile.Skip
@@ -86,12 +99,22 @@ func (p *Plan) keepStoredTexts(ctx context.Context, k *key, stored map[*datafile
 
 	return p.eachPair(ctx, k, hasJSON, func(x placedPair) {
 		for _, c := range columns {
-			spelled, f := canon.Parse([]byte(datafile.ValueAt(x.data, c.Path).Text))
+			text := datafile.ValueAt(x.data, c.Path)
+			spelled, f := canon.Parse([]byte(text.Text))
 			if f == nil && datafile.KindOf(spelled) == datafile.Nested && equal(spelled, datafile.ValueAt(x.row, c.Path)) {
-				p.file.Omit(x.line, c.Path)
+				p.file.Edit(x.line, func(row canon.Value) canon.Value { return with(row, c.Path, text) })
 			}
 		}
 	})
+}
+
+// with returns an object with another value at a path.
+func with(object canon.Value, path []string, value canon.Value) canon.Value {
+	if len(path) == 0 {
+		return value
+	}
+
+	return object.With(path[0], with(datafile.Member(object, path[0]), path[1:], value))
 }
 
 func equal(a, b canon.Value) bool { return string(a.Append(nil)) == string(b.Append(nil)) }
@@ -172,11 +195,7 @@ func (p *Plan) warnOfLaterChanges(ctx context.Context, k *key) error {
 
 	var lines []string
 	err := p.eachPair(ctx, k, func(datafile.Record) bool { return true }, func(x placedPair) {
-		for _, path := range p.Aside {
-			x.row = datafile.Without(x.row, path)
-		}
-
-		if p.stamps[x.index].precedes(x.object) && changes(x.row, x.data) {
+		if p.stamps[x.index].precedes(x.object) && changes(without(x.row, p.Aside), x.data) {
 			lines = append(lines, strconv.Itoa(x.line))
 		}
 	})
@@ -192,7 +211,7 @@ func (p *Plan) warnOfLaterChanges(ctx context.Context, k *key) error {
 
 	p.destination.Warn(op.GuardFinding{
 		Code:   "rows-outdated",
-		Detail: "some objects have changed since the export, and their rows replace the newer values: line " + named,
+		Detail: "some objects have changed since the export, so their rows can replace newer values: line " + named,
 		Fix:    "to keep these, export the objects again, or use weir import --by-id",
 	})
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/internal/datafile"
 )
@@ -39,7 +40,7 @@ func (p *Plan) omitRedacted() error {
 		}
 
 		if hidden := byCell[cell]; hidden != nil {
-			p.file.Omit(r.Line, hidden...)
+			p.file.Edit(r.Line, func(row canon.Value) canon.Value { return without(row, hidden) })
 			rows++
 		}
 
@@ -56,6 +57,14 @@ func (p *Plan) omitRedacted() error {
 	})
 
 	return nil
+}
+
+func without(row canon.Value, paths [][]string) canon.Value {
+	for _, path := range paths {
+		row = datafile.Without(row, path)
+	}
+
+	return row
 }
 
 // hiddenIn returns the paths in a cell of the column redacted. If all data are hidden, these are all columns.

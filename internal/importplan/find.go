@@ -26,6 +26,7 @@ type finder struct {
 	where      objects.Where
 	objectType string
 	path       []string
+	ownedOnly  bool
 	// also continues each filter with further conditions.
 	also string
 	// found is called with each object and its parsed data.
@@ -38,7 +39,7 @@ func quotedLiteral(text string) string { return "'" + strings.ReplaceAll(text, "
 
 // equalTo finds the objects that have one of some texts or numbers.
 func (f *finder) equalTo(ctx context.Context, values []canon.Value) error {
-	return f.inChunks(ctx, literalsOf(values), filterValues, func(some []string) string {
+	return f.inChunks(ctx, slicesx.SortUnique(literalsOf(values)), filterValues, func(some []string) string {
 		return f.subject() + " IN (" + strings.Join(some, ",") + ")" + f.also
 	})
 }
@@ -97,6 +98,7 @@ func (f *finder) inChunks(ctx context.Context, parts []string, most int, join fu
 // list uses a subquery, since that omits offered objects. A stranger could otherwise make an import use them.
 func (f *finder) list(ctx context.Context, filter string) error {
 	in := objects.ListInput{Type: f.objectType, Where: f.where, Paging: op.Paging{Limit: op.MaxLimit}}
+	in.OwnedOnly = f.ownedOnly
 	in.Filter = "id IN (SELECT id FROM `" + strings.ReplaceAll(f.objectType, "`", "``") + "` WHERE " + filter + ")"
 	pages := func(cursor string) (op.Page[objects.Object], error) {
 		in.Cursor = cursor

@@ -153,7 +153,7 @@ func TestAnOldExportWarnsOfLaterChanges(t *testing.T) {
 	w.ann.importText(0, "stock", "site,sku,n,note\nx,A,1,new\nx,B,20,\n", "--key", "place")
 	for _, file := range []string{w.read("ids.csv"), console, consoleJSON} {
 		out := w.ann.importText(0, "stock", file, "--key", "place", "--dry-run")
-		testkit.Contains(t, out, "replace the newer values: line 3;", "(rows-outdated)", "1 to update")
+		testkit.Contains(t, out, "replace newer values: line 3;", "(rows-outdated)", "1 to update")
 	}
 
 	w.ann.importText(0, "stock", console, "--key", "place")
@@ -172,4 +172,21 @@ func TestRoundedIntegersGetANote(t *testing.T) {
 	out := w.ann.importText(0, "part", "n,code,mass\n9.00719925474099E+015,4.00638E+12,6.02E+23\n")
 	testkit.Contains(t, out, `column "n" has "9.00719925474099E+015" in line 2`, `column "code" has "4.00638E+12"`)
 	equal(t, strings.Count(out, "rounded"), 2)
+}
+
+func TestRowsAreComparedOnlyWithTheirOwnObjects(t *testing.T) {
+	t.Parallel()
+
+	w := newWorld(t)
+	w.constrain(w.root, `{"type":"card","name":"n","paths":["data.n"],"per":"creator"}`)
+	scope := w.Call(w.bob, "scope.create", `{"name":"desk"}`)["id"]
+	membership := w.Call(w.bob, "scope.add_member", `{"id":%q,"principal_id":"ann","role":"viewer"}`, scope)["id"]
+	w.Call(w.ann, "offer.accept", `{"id":%q}`, membership)
+
+	w.Call(w.bob, "object.create", `{"type":"card","data":{"n":1,"v":"[1]"},"scope_id":%q}`, scope)
+	w.ann.createOfType("card", `{"n":2,"v":"[2]"}`)
+	w.ann.createOfType("card", `{"n":3,"v":[3]}`)
+
+	w.ann.importText(0, "card", "n,v\n1,[1]\n2,other\n2,[2]\n", "--key", "n")
+	testkit.Contains(t, w.ann.data("card"), `{"n":1,"v":[1]}`, `{"n":2,"v":"[2]"}`)
 }
