@@ -44,14 +44,17 @@ func TestPostgresMirrorFollows(t *testing.T) {
 	m.changeScopesAndRules()
 	m.interrupt(mirror)
 
-	stopped := []string{"--type", "note", "--all-data", "--schema", "stopped"}
+	stopped := []string{"--type", "dropped,note", "--all-data", "--schema", "stopped"}
+	m.copyOnce(4, m.reader.token, stopped...)
+	m.expectSQL("SELECT to_regnamespace('stopped') IS NULL", "t")
+
 	m.copyOnce(0, m.auditor.token, stopped...)
 	m.copyOnce(4, m.reader.token, stopped...)
-	m.expectSQL("SELECT count(*) > 0 FROM stopped.note", "t")
+	m.expectSQL("DROP TABLE stopped.dropped; SELECT count(*) > 0 FROM stopped.note", "t")
 
 	m.call(m.Root, "DELETE /v1/principals/"+m.auditor.id+"/permissions/data.read", "")
 	expect(t, m.copyOnce(4, m.auditor.token, stopped...), "were emptied")
-	m.expectSQL("SELECT count(*) FROM stopped.note", "0")
+	m.expectSQL("SELECT count(*), to_regclass('stopped.dropped') IS NULL FROM stopped.note", "0|t")
 
 	m.awaitOutput(everything, "were emptied")
 	m.expectSQL("SELECT outdated, (SELECT count(*) FROM everything.note) FROM everything.weir_mirror", "t|0")

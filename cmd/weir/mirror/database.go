@@ -33,7 +33,7 @@ type database struct {
 	schema string
 }
 
-// openDatabase connects, and creates the schema and the table of states if they are missing.
+// openDatabase connects, and selects the schema.
 func openDatabase(ctx context.Context, config *pgx.ConnConfig, schema string) (*database, error) {
 	conn, err := pgx.ConnectConfig(ctx, config)
 	if err != nil {
@@ -68,10 +68,13 @@ func (db *database) prepare(ctx context.Context, tx pgx.Tx, schema string) error
 	// statements of a mirror would take longer than running them.
 	const settings = "SET tcp_keepalives_idle = 30; SET tcp_keepalives_interval = 10; SET tcp_keepalives_count = 3; " +
 		"SET jit = off; SET default_transaction_isolation = 'read committed'"
-	if _, err := tx.Exec(ctx, settings); err != nil {
-		return err
-	}
+	_, err := tx.Exec(ctx, settings)
 
+	return err
+}
+
+// setUp creates the schema and the table of states if they are missing.
+func (db *database) setUp(ctx context.Context, tx pgx.Tx) error {
 	if _, err := tx.Exec(ctx, "SELECT pg_advisory_xact_lock($1)", db.lockKey(stateTable)); err != nil {
 		return err
 	}

@@ -109,6 +109,10 @@ func (m *mirror) claimTables(ctx context.Context) (err error) {
 		return err
 	}
 
+	if err := pgx.BeginFunc(ctx, m.db, func(tx pgx.Tx) error { return m.db.setUp(ctx, tx) }); err != nil {
+		return err
+	}
+
 	err = pgx.BeginFunc(ctx, m.db, func(tx pgx.Tx) error {
 		for i, objectType := range m.objectTypes {
 			t, err := m.db.claim(ctx, tx, objectType, m.source.origin, m.replace)

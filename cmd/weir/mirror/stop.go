@@ -63,12 +63,12 @@ func (m *mirror) markOutdated(ctx context.Context) (err error) {
 
 	return pgx.BeginFunc(ctx, m.db, func(tx pgx.Tx) error {
 		for _, objectType := range m.objectTypes {
-			stored, err := m.db.loadState(ctx, tx, tableName(objectType))
+			isOwn, err := m.db.hasCopy(ctx, tx, objectType, *m.claimed)
 			if err != nil {
 				return err
 			}
 
-			if !stored.origin.matches(*m.claimed) {
+			if !isOwn {
 				continue
 			}
 
@@ -86,6 +86,23 @@ func (m *mirror) markOutdated(ctx context.Context) (err error) {
 
 		return nil
 	})
+}
+
+// hasCopy reports whether a mirror of an origin has created the table of a type, and that still exists.
+func (db *database) hasCopy(ctx context.Context, tx pgx.Tx, objectType string, o origin) (bool, error) {
+	if _, hasStates, err := db.inspect(ctx, tx, stateTable, stateMarker); err != nil || !hasStates {
+		return false, err
+	}
+
+	name := tableName(objectType)
+	state, err := db.loadState(ctx, tx, name)
+	if err != nil || state.objectType != objectType || !state.origin.matches(o) {
+		return false, err
+	}
+
+	_, marked, err := db.inspect(ctx, tx, name, state.Marker)
+
+	return marked, err
 }
 
 // empty deletes all rows. Unlike change, it leaves constraints deferred, since the tables can refer to each other.
