@@ -28,7 +28,7 @@ type overlaps struct {
 	// shared has the objects that are in several sources, and setOf the sets of these by serial.
 	shared search.IDSet
 	setOf  map[uint64]int
-	// unknown has the shared objects with a tuple, which may not count, and those with a later change.
+	// unknown has the shared objects with a tuple or a grant that may not count, and those with a later change.
 	// With allUnknown, there were too many objects to look at.
 	unknown    search.IDSet
 	allUnknown bool
@@ -92,15 +92,19 @@ func (g *gate) findOverlaps() *overlaps {
 
 // addSource adds a source to the sets of its shared objects.
 func (o *overlaps) addSource(m members) {
+	mayNotCount := m.grant.tuples != nil || m.grant.needsObject(classOffered)
+
 	last, next := sourceSet{}, 0
 	for id := range m.ids {
 		if !o.shared.Has(id) {
 			continue
 		}
-		if m.grant.tuples != nil {
+
+		if mayNotCount {
 			o.unknown.Add(id)
 			continue
 		}
+
 		if set := (sourceSet{o.setOf[id.Serial()], m.grant}); set != last {
 			if o.numbers[set] == 0 {
 				o.numbers[set], o.sets = len(o.sets), append(o.sets, set)
