@@ -1,6 +1,7 @@
 package importplan
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"slices"
@@ -117,7 +118,7 @@ func with(object canon.Value, path []string, value canon.Value) canon.Value {
 	return object.With(path[0], with(datafile.Member(object, path[0]), path[1:], value))
 }
 
-func equal(a, b canon.Value) bool { return string(a.Append(nil)) == string(b.Append(nil)) }
+func equal(a, b canon.Value) bool { return bytes.Equal(a.Append(nil), b.Append(nil)) }
 
 // stamp has the properties in a row that show the state of its object at the time of the export. Each can be empty.
 type stamp struct{ id, version, updatedAt string }
