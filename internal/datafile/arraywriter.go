@@ -34,7 +34,7 @@ func (w *ArrayWriter) Write(cells []canon.Value) error {
 	}
 	for i, path := range w.paths {
 		if cells[i].Kind != canon.Null {
-			object = withValue(object, path, cells[i])
+			object = With(object, path, cells[i])
 		}
 	}
 	line := w.out.AvailableBuffer()
@@ -44,19 +44,6 @@ func (w *ArrayWriter) Write(cells []canon.Value) error {
 	w.continued = true
 	_, err := w.out.Write(object.Append(append(line, '\n')))
 	return err
-}
-
-// withValue returns an object with a value at a path. It keeps a list on the way, which contains the value already.
-func withValue(object canon.Value, path []string, value canon.Value) canon.Value {
-	switch {
-	case len(path) == 0:
-		return value
-	case object.Kind == canon.Null:
-		object.Kind = canon.Object
-	case object.Kind != canon.Object:
-		return object
-	}
-	return object.With(path[0], withValue(Member(object, path[0]), path[1:], value))
 }
 
 // Close writes the buffered rows.

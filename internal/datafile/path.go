@@ -63,6 +63,20 @@ func Replace(v canon.Value, path []string, fn func(canon.Value) (canon.Value, er
 	return v.With(path[0], member), err
 }
 
+// With returns an object with a value at a path. It keeps a list on the way, which contains the value already.
+func With(object canon.Value, path []string, value canon.Value) canon.Value {
+	switch {
+	case len(path) == 0:
+		return value
+	case object.Kind == canon.Null:
+		object.Kind = canon.Object
+	case object.Kind != canon.Object:
+		return object
+	}
+
+	return object.With(path[0], With(Member(object, path[0]), path[1:], value))
+}
+
 // Without returns an object without the member at a path.
 func Without(object canon.Value, path []string) canon.Value {
 	member, ok := object.Get(path[0])

@@ -103,19 +103,10 @@ func (p *Plan) keepStoredTexts(ctx context.Context, k *key, stored map[*datafile
 			text := datafile.ValueAt(x.data, c.Path)
 			spelled, f := canon.Parse([]byte(text.Text))
 			if f == nil && datafile.KindOf(spelled) == datafile.Nested && equal(spelled, datafile.ValueAt(x.row, c.Path)) {
-				p.file.Edit(x.line, func(row canon.Value) canon.Value { return with(row, c.Path, text) })
+				p.file.Edit(x.line, func(row canon.Value) canon.Value { return datafile.With(row, c.Path, text) })
 			}
 		}
 	})
-}
-
-// with returns an object with another value at a path.
-func with(object canon.Value, path []string, value canon.Value) canon.Value {
-	if len(path) == 0 {
-		return value
-	}
-
-	return object.With(path[0], with(datafile.Member(object, path[0]), path[1:], value))
 }
 
 func equal(a, b canon.Value) bool { return bytes.Equal(a.Append(nil), b.Append(nil)) }
