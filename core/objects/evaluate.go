@@ -43,6 +43,7 @@ func (q *query) run(o search.Options) (search.Result, error) {
 	found, err := q.evaluate(o)
 	if err == nil {
 		q.tested.record(found.Count)
+		q.noteImports()
 	}
 
 	return found, err

@@ -70,7 +70,9 @@ func (in *ListInput) examine(v *op.View, q *search.Query, further []search.Menti
 		return Examination{warning: "strict has not compared the query with contracts, because " + omitted}, nil
 	}
 
-	return Examination{warning: cmp.Or(hiddenWarning(q.AllHidden()), q.SkippedTimes())}, nil
+	warning := cmp.Or(hiddenWarning(q.AllHidden()), importsWarning(q.FollowsImports), q.SkippedTimes())
+
+	return Examination{warning: warning}, nil
 }
 
 // typeIfEmpty returns a mention of the type if the answer is empty. Any object shows that the type is spelled right.

@@ -32,10 +32,13 @@ func (r *relations) setReferrers(referrer search.Referrer, lists ...[]Object) er
 	found := map[urn.ID]*Referrers{}
 	for _, o := range slices.Concat(lists...) {
 		found[o.ID] = &Referrers{}
+		r.followsImports = r.followsImports || o.Origin != nil
 	}
+
 	if err := r.countReferrers(referrer, found); err != nil {
 		return err
 	}
+
 	for _, list := range lists {
 		for i := range list {
 			o := &list[i]

@@ -45,7 +45,7 @@ func (q *query) countOrderedReferrers() error {
 			return err
 		}
 
-		q.NoteHiddenIn(counts.Type, &referring.Query)
+		q.noteInner(referring)
 		recordInnerList(referring.v, counts.Type, count)
 	}
 

@@ -45,6 +45,8 @@ type relations struct {
 	mentions               []search.Mention
 	// hidden collects the paths of referrers that a mask has hidden.
 	hidden search.Query
+	// followsImports reports that expand or referrers have met references in imports.
+	followsImports bool
 
 	// included has the objects in the order in which they were found, and bytes is their size.
 	included []Object
@@ -176,6 +178,8 @@ func (r *relations) referencesOf(from *Object, v *op.View, routes ...search.Rout
 		}
 	}
 
+	r.followsImports = r.followsImports || (from.Origin != nil && all != nil)
+
 	return all
 }
 
@@ -257,8 +261,11 @@ func (r Related) addTo(v *op.View, o Object, scope urn.ID) (Object, error) {
 	if err != nil {
 		return Object{}, err
 	}
+
 	related.add(&o, true)
 	items := []Object{o}
 	items[0].Included, err = related.finish(items)
+	items[0].Warning = cmp.Or(items[0].Warning, importsWarning(related.followsImports))
+
 	return items[0], err
 }

@@ -30,7 +30,8 @@ type stepReader struct {
 type targetType struct {
 	name string
 	// paths name the step's field in this type.
-	paths []search.Path
+	paths       []search.Path
+	isReference bool
 	// finder is nil until the tables were needed. It lacks those that were not loaded then.
 	finder *search.Finder
 	// singles counts the targets that were read from the state, and tablesAt is the count at which to get the tables.
@@ -91,6 +92,10 @@ func (s *stepReader) Value(step *search.Step, id search.ID) (_ search.Value, wor
 		return nil, search.WorkPerObject
 	}
 
+	if step.IsReference && t.IsImport() {
+		s.q.FollowsImports = true
+	}
+
 	s.countSingle(t)
 	typ := s.typeOf(step, t.Type)
 	typ.singles++
@@ -118,6 +123,7 @@ func (s *stepReader) typeOf(step *search.Step, name string) *targetType {
 
 	typ := &targetType{name: name, paths: []search.Path{step.Path}, tablesAt: readsBeforeTables}
 	if step.IsReference {
+		typ.isReference = true
 		typ.paths = withAliases(s.v.Now, name, step.Path)
 	}
 
@@ -144,7 +150,7 @@ func (s *stepReader) newFinder(typ *targetType) *search.Finder {
 	}
 
 	q.selection = q.selectObjects(search.Skip)
-	if !q.selection.Cacheable() {
+	if !q.selection.Cacheable() || (typ.isReference && q.readsImports()) { // only a single read notices an import
 		return nil
 	}
 

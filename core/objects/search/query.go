@@ -15,6 +15,8 @@ type Query struct {
 	Ranked bool
 	// Zone is the zone of the times without an offset in time(); nil for UTC. It must be set before anything is parsed.
 	Zone *time.Location
+	// FollowsImports is set by the code that runs the query, if it has met references in the copies from a partner.
+	FollowsImports bool
 
 	// paths are the stored values that the query reads. If derived has an entry at the same index, it uses that instead.
 	paths   []Path
