@@ -17,14 +17,22 @@ import (
 type pair struct {
 	row, data canon.Value
 	object    *objects.Object
-	// owner is the result of ownerOf for the row, and isOwn reports whether the object belongs to that user.
+	// owner is the user as whom the row is imported, and isOwn reports whether the object belongs to that user.
 	owner urn.ID
 	isOwn bool
 }
 
+// ownedRow is the data of a row, with the user as whom it is imported; empty for the caller.
+type ownedRow struct {
+	data  []byte
+	owner urn.ID
+}
+
+func (d *Destination) withOwner(row []byte) ownedRow { return ownedRow{row, d.ownerOf(row)} }
+
 // pairs is findPairs for a sample. A failure does not stop the import.
 func (d *Destination) pairs(ctx context.Context, k *key, rows [][]byte) []pair {
-	found, err := d.findPairs(ctx, k, rows)
+	found, err := d.findPairs(ctx, k, slicesx.Map(rows, d.withOwner))
 	if err != nil && found == nil {
 		d.Note("the stored objects could not be read, so columns such as id and updated_at of an export become data")
 	}
@@ -34,19 +42,18 @@ func (d *Destination) pairs(ctx context.Context, k *key, rows [][]byte) []pair {
 
 // findPairs returns the rows whose objects the caller, or the owner of the row, can read. After an error, it still
 // returns those that it has found.
-func (d *Destination) findPairs(ctx context.Context, k *key, rows [][]byte) (found []pair, failure error) {
+func (d *Destination) findPairs(ctx context.Context, k *key, rows []ownedRow) (found []pair, failure error) {
 	ctx, cancel := context.WithTimeout(ctx, sampleTime)
 	defer cancel()
 
 	var owners []urn.ID
 	byOwner := map[urn.ID][][]byte{}
 	for _, row := range rows {
-		owner := d.ownerOf(row)
-		if byOwner[owner] == nil {
-			owners = append(owners, owner)
+		if byOwner[row.owner] == nil {
+			owners = append(owners, row.owner)
 		}
 
-		byOwner[owner] = append(byOwner[owner], row)
+		byOwner[row.owner] = append(byOwner[row.owner], row.data)
 	}
 
 	for _, owner := range owners {

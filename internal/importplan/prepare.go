@@ -189,11 +189,7 @@ func (p *Plan) prepareTable(ctx context.Context) ([]wantedReference, error) {
 		return nil, err
 	}
 
-	if err := p.readTableStamps(); err != nil {
-		return nil, err
-	}
-
-	return wanted, p.warnOfLaterChanges(ctx, k)
+	return wanted, p.readTableStamps()
 }
 
 // prepareRecords checks the keys of a JSON file or a package.
@@ -208,15 +204,9 @@ func (p *Plan) prepareRecords(ctx context.Context) error {
 			return err
 		}
 
-		if p.file.Format != datafile.JSON {
-			continue
+		if p.file.Format == datafile.JSON {
+			return p.skipProperties(ctx, k)
 		}
-
-		if err := p.skipProperties(ctx, k); err != nil {
-			return err
-		}
-
-		return p.warnOfLaterChanges(ctx, k)
 	}
 
 	return nil

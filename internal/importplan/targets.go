@@ -27,6 +27,9 @@ type target struct{ id, org, creator urn.ID }
 // RowID returns the value that stands for the object of a record of the same file, by the index of the record.
 type RowID func(index int) (canon.Value, error)
 
+// AnyRow is a RowID for callers that need no targets.
+func AnyRow(int) (canon.Value, error) { return canon.Value{}, nil }
+
 // HasReferences reports whether the rows name targets by their keys.
 func (p *Plan) HasReferences() bool { return len(p.references) > 0 }
 
@@ -96,6 +99,13 @@ func (p *Plan) FindTargets(ctx context.Context, principal urn.ID, rows []canon.V
 	}
 
 	return nil
+}
+
+// forgetTargets frees the results of FindTargets.
+func (p *Plan) forgetTargets() {
+	for _, r := range p.references {
+		clear(r.stored)
+	}
 }
 
 // unknown returns the readings of a value that must be looked up, and records them as not found.

@@ -160,6 +160,10 @@ func (p *parser) parse(ctx context.Context, content *io.SectionReader) error {
 		return err
 	}
 
+	if err := plan.WarnOfLaterChanges(ctx, nil); err != nil {
+		return err
+	}
+
 	if p.file.Sheet != "" {
 		p.out.Format = "xlsx"
 		p.out.Sheet = p.file.Sheet

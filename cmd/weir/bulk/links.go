@@ -184,10 +184,17 @@ func (l *links) placeOf(record datafile.Record) importplan.Place {
 		return importplan.Place{}
 	}
 
-	r := &row{source: record.Data}
-	_, _ = l.apply(r, anyRow) // the row fails when it is sent
+	_, place, _ := l.translateRecord(record.Data, importplan.AnyRow) // the row fails when it is sent
 
-	return importplan.Place{Owner: r.owner, Scope: r.scope}
+	return place
+}
+
+// translateRecord is apply as an importplan.Translate.
+func (l *links) translateRecord(record []byte, rowID importplan.RowID) (canon.Value, importplan.Place, error) {
+	r := &row{source: record}
+	data, err := l.apply(r, rowID)
+
+	return data, importplan.Place{Owner: r.owner, Scope: r.scope}, err
 }
 
 // paths returns the paths that have translations.

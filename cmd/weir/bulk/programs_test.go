@@ -162,6 +162,31 @@ func TestAnOldExportWarnsOfLaterChanges(t *testing.T) {
 	}
 }
 
+func TestLaterChangesAreComparedWithResolvedReferences(t *testing.T) {
+	t.Parallel()
+
+	// The rows refer to later ones, and only the last one differs from its object.
+	const rows = "data.n,data.name,data.up,data.site,version\n1,leaf,2,x,1\n2,twig,3,x,1\n3,root,3,x,1\n"
+
+	w := newWorld(t)
+	w.ann.importText(0, "site", "code\nx\ny\n", "--id-from", "code", "--report", w.path("sites.csv"))
+
+	for i, flags := range [][]string{
+		{"--reference", "up=node0:n", "--reference", "site=site:code", "--key", "n"},
+		{"--id-from", "data.n", "--translate", "data.up", "--translate", "data.site=" + w.path("sites.csv"), "--key", "n"},
+		{"--reference", "site=site:code", "--reference", "up=node2:n", "--key", "place"},
+	} {
+		node := fmt.Sprint("node", i)
+		w.constrain(w.root, fmt.Sprintf(`{"type":%q,"name":"n","paths":["data.n"],"per":"creator"}`, node))
+		w.constrain(w.root, fmt.Sprintf(`{"type":%q,"name":"place","paths":["data.site","data.n"],"per":"creator"}`, node))
+		w.ann.importText(0, node, "data.n,data.name,data.up,data.site\n1,leaf,2,x\n2,twig,3,x\n3,root,,x\n", flags...)
+		w.ann.importText(0, node, "n,note\n1,a\n2,b\n3,c\n", "--key", "n")
+
+		out := w.ann.importText(0, node, rows, append(flags, "--dry-run")...)
+		testkit.Contains(t, out, "replace newer values: line 4;")
+	}
+}
+
 func TestRoundedIntegersGetANote(t *testing.T) {
 	t.Parallel()
 

@@ -128,13 +128,19 @@ func (b *batch) add(r *row) bool {
 
 // send imports a file, and calls report with each row in the order of the file.
 func (s *sender) send(ctx context.Context, file *datafile.File, report func(*row) error) error {
-	if s.options.links.imported == nil && !s.plan.HasReferences() {
-		return s.sendBatches(ctx, file, report)
+	if s.options.links.imported != nil || s.plan.HasReferences() {
+		s.targets = &targets{results: map[int]targetResult{}, keys: map[string]bool{}}
+		if err := s.indexRows(file); err != nil {
+			return err
+		}
 	}
 
-	s.targets = &targets{results: map[int]targetResult{}, keys: map[string]bool{}}
-	if err := s.indexRows(file); err != nil {
+	if err := s.plan.WarnOfLaterChanges(ctx, s.options.links.translateRecord); err != nil {
 		return err
+	}
+
+	if s.targets == nil {
+		return s.sendBatches(ctx, file, report)
 	}
 
 	// The rows from the first deferred one on are reported at the end.

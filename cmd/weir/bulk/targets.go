@@ -50,9 +50,6 @@ func (t *targets) isDone(index int) bool {
 	return done
 }
 
-// anyRow is an importplan.RowID for callers that need no targets.
-func anyRow(int) (canon.Value, error) { return canon.Value{}, nil }
-
 // indexRows finds the rows that can be targets.
 func (s *sender) indexRows(file *datafile.File) error {
 	l := &s.options.links
@@ -76,7 +73,7 @@ func (s *sender) findTargets(ctx context.Context, rows []*row) error {
 			continue
 		}
 
-		if data, err := s.options.links.apply(r, anyRow); err == nil {
+		if data, err := s.options.links.apply(r, importplan.AnyRow); err == nil {
 			if byOwner[r.owner] == nil {
 				owners = append(owners, r.owner)
 			}
