@@ -304,7 +304,26 @@ func (p *presentation) compareGet(id urn.ID) {
 	got, _ := p.get(in)
 	want, included := p.page([]item{itemOf(plain)})
 	want[0].Included = included
+
+	if p.meetsImports(plain, included) {
+		testkit.Contains(p.t, got.Warning, "the partner's IDs")
+		want[0].Warning = got.Warning
+	}
+
 	if diff := cmp.Diff(want[0], got); diff != "" {
 		p.t.Fatalf("%s, %+v, %v:\n%s", p.as, p.call, in, diff)
 	}
+}
+
+// meetsImports reports whether a get counts the referrers of an import, or expands a reference in one.
+func (p *presentation) meetsImports(o objects.Object, included *map[urn.ID]objects.Object) bool {
+	isImport := func(o objects.Object) bool { return o.Origin != nil }
+	if p.referringType != "" {
+		return isImport(o) || (included != nil && slices.ContainsFunc(slices.Collect(maps.Values(*included)), isImport))
+	}
+
+	return p.expands && isImport(o) && slices.ContainsFunc(itemOf(o).elements("data.ref"), func(v any) bool {
+		id, _ := v.(string)
+		return urn.IsValid(urn.ID(id), urn.PrefixObject)
+	})
 }
