@@ -114,23 +114,42 @@ func (a *Asker) Close() {
 func (a *Asker) Ask(voters []raft.Server, term uint64, count int) (asked int) {
 	a.forget(voters)
 	now := time.Now().UnixNano()
-	for _, owing := range [...]bool{false, true} {
-		for _, s := range voters {
-			if asked >= count {
-				return asked
-			}
-			v := a.voter(s)
-			if v == nil || v.busy.Load() != owing || v.resting.Load() > now {
-				continue
-			}
-			select {
-			case v.wanted <- term:
-			default: // one is waiting to be sent
-			}
+
+	// Each voter is looked at once, since a question can make it busy at any moment.
+	owing := make([]*voter, 0, 8)
+	for _, s := range voters {
+		if asked >= count {
+			return asked
+		}
+
+		switch v := a.voter(s); {
+		case v == nil || v.resting.Load() > now:
+		case v.busy.Load():
+			owing = append(owing, v)
+		default:
+			v.want(term)
 			asked++
 		}
 	}
+
+	for _, v := range owing {
+		if asked >= count {
+			break
+		}
+
+		v.want(term)
+		asked++
+	}
+
 	return asked
+}
+
+// want asks a voter, unless a question is waiting to be sent.
+func (v *voter) want(term uint64) {
+	select {
+	case v.wanted <- term:
+	default:
+	}
 }
 
 // voter returns the voter for a server; nil once the Asker is closed.
