@@ -30,8 +30,7 @@ type stepReader struct {
 type targetType struct {
 	name string
 	// paths name the step's field in this type.
-	paths       []search.Path
-	isReference bool
+	paths []search.Path
 	// finder is nil until the tables were needed. It lacks those that were not loaded then.
 	finder *search.Finder
 	// singles counts the targets that were read from the state, and tablesAt is the count at which to get the tables.
@@ -101,7 +100,7 @@ func (s *stepReader) Value(step *search.Step, id search.ID) (_ search.Value, wor
 	typ.singles++
 	if typ.singles == typ.tablesAt {
 		typ.tablesAt *= 4
-		typ.finder = s.newFinder(typ)
+		typ.finder = s.newFinder(step, typ)
 	}
 
 	d, mask := document(t.v, t.Header)
@@ -123,7 +122,6 @@ func (s *stepReader) typeOf(step *search.Step, name string) *targetType {
 
 	typ := &targetType{name: name, paths: []search.Path{step.Path}, tablesAt: readsBeforeTables}
 	if step.IsReference {
-		typ.isReference = true
 		typ.paths = withAliases(s.v.Now, name, step.Path)
 	}
 
@@ -133,7 +131,7 @@ func (s *stepReader) typeOf(step *search.Step, name string) *targetType {
 }
 
 // newFinder returns a finder for the tables of a type that are ready, or nil. The cache goes on to load the others.
-func (s *stepReader) newFinder(typ *targetType) *search.Finder {
+func (s *stepReader) newFinder(step *search.Step, typ *targetType) *search.Finder {
 	cache, ok := cacheOf(s.v)
 	if !ok || s.v.Caller.AllData {
 		return nil
@@ -150,7 +148,7 @@ func (s *stepReader) newFinder(typ *targetType) *search.Finder {
 	}
 
 	q.selection = q.selectObjects(search.Skip)
-	if !q.selection.Cacheable() || (typ.isReference && q.readsImports()) { // only a single read notices an import
+	if !q.selection.Cacheable() || (step.IsReference && q.readsImports()) { // only a single read notices an import
 		return nil
 	}
 
