@@ -18,14 +18,22 @@ type placedRow struct {
 	index, line int
 }
 
+// pairing finds the objects of all rows of a file.
+type pairing struct {
+	*Plan
+	key *key
+	// isIncomplete reports that some objects could not be read, and hasGivenUp that a group has found none.
+	isIncomplete, hasGivenUp bool
+}
+
 // eachGroup calls visit for the selected records in the order of the file, with as many as one filter can name.
-func (p *Plan) eachGroup(ctx context.Context, selects func(placedRow) bool, visit func([]placedRow)) error {
+func (p *pairing) eachGroup(ctx context.Context, selects func(placedRow) bool, visit func([]placedRow)) error {
 	var pending []placedRow
 	index := -1
 	err := p.file.Each(func(record datafile.Record) error {
 		index++
 		x := placedRow{ownedRow{data: record.Data}, index, record.Line}
-		if record.Err == nil && selects(x) {
+		if record.Err == nil && !p.hasGivenUp && selects(x) {
 			x.ownedRow = p.destination.withOwner(slices.Clone(x.data))
 			pending = append(pending, x)
 		}
@@ -42,14 +50,6 @@ func (p *Plan) eachGroup(ctx context.Context, selects func(placedRow) bool, visi
 	}
 
 	return err
-}
-
-// pairing finds the objects of all rows of a file.
-type pairing struct {
-	*Plan
-	key *key
-	// isIncomplete reports that some objects could not be read, and hasGivenUp that a group has found none.
-	isIncomplete, hasGivenUp bool
 }
 
 // eachPair calls visit for each of some rows that has an object.
@@ -96,7 +96,7 @@ func (p *Plan) keepStoredTexts(ctx context.Context, k *key, stored map[*datafile
 	hasJSON := func(x placedRow) bool {
 		row, _ := canon.Parse(x.data) // the reader has parsed it
 
-		return !pairs.hasGivenUp && slices.ContainsFunc(columns, func(c *datafile.Column) bool {
+		return slices.ContainsFunc(columns, func(c *datafile.Column) bool {
 			return datafile.KindOf(datafile.ValueAt(row, c.Path)) == datafile.Nested
 		})
 	}
@@ -111,7 +111,7 @@ func (p *Plan) keepStoredTexts(ctx context.Context, k *key, stored map[*datafile
 		}
 	}
 
-	return p.eachGroup(ctx, hasJSON, func(rows []placedRow) { pairs.eachPair(ctx, rows, keep) })
+	return pairs.eachGroup(ctx, hasJSON, func(rows []placedRow) { pairs.eachPair(ctx, rows, keep) })
 }
 
 func equal(a, b canon.Value) bool { return bytes.Equal(a.Append(nil), b.Append(nil)) }

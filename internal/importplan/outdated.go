@@ -88,6 +88,13 @@ func (p *Plan) readRecordStamps() error {
 // Translate returns the data of a record without what the caller removes, and with the IDs that it puts in itself.
 type Translate func(record []byte, rowID RowID) (canon.Value, Place, error)
 
+// Untranslated is the Translate of a caller that sends the records as they are.
+func Untranslated(record []byte, _ RowID) (canon.Value, Place, error) {
+	data, _ := canon.Parse(record) // the reader has parsed it
+
+	return data, Place{}, nil
+}
+
 // maxPasses limits the depth of a tree of rows whose keys contain the references to their parents.
 const maxPasses = 16
 
@@ -104,7 +111,7 @@ type outdatedRows struct {
 }
 
 // WarnOfLaterChanges warns of the rows that differ from objects which have changed since the export. They are still
-// imported, since an old export is also a way to restore values. translate can be nil.
+// imported, since an old export is also a way to restore values.
 func (p *Plan) WarnOfLaterChanges(ctx context.Context, translate Translate) error {
 	if p.stamps == nil {
 		return nil
@@ -140,7 +147,7 @@ func (o *outdatedRows) compareAll(ctx context.Context) error {
 
 	for pass := range maxPasses {
 		known := len(o.ids)
-		selects := func(x placedRow) bool { return !o.hasGivenUp && (pass == 0 || o.open[x.index]) }
+		selects := func(x placedRow) bool { return pass == 0 || o.open[x.index] }
 		err := o.eachGroup(ctx, selects, func(rows []placedRow) { o.eachPair(ctx, o.linked(ctx, rows), o.compare) })
 		if err != nil || len(o.open) == 0 || len(o.ids) == known {
 			return err
@@ -163,10 +170,6 @@ func (o *outdatedRows) compare(at placedRow, x pair) {
 
 // linked returns some rows with IDs in place of keys and former IDs. It omits those whose import will fail.
 func (o *outdatedRows) linked(ctx context.Context, rows []placedRow) (all []placedRow) {
-	if o.translate == nil && !o.HasReferences() {
-		return rows
-	}
-
 	o.findTargets(ctx, rows)
 	defer o.forgetTargets()
 
@@ -182,7 +185,7 @@ func (o *outdatedRows) linked(ctx context.Context, rows []placedRow) (all []plac
 			return o.Placeholder(index), nil
 		}
 
-		data, place, err := o.translated(x, rowID)
+		data, place, err := o.translate(x.data, rowID)
 		if err == nil {
 			data, err = o.Link(data, place, rowID)
 		}
@@ -196,16 +199,6 @@ func (o *outdatedRows) linked(ctx context.Context, rows []placedRow) (all []plac
 	return all
 }
 
-func (o *outdatedRows) translated(x placedRow, rowID RowID) (canon.Value, Place, error) {
-	if o.translate != nil {
-		return o.translate(x.data, rowID)
-	}
-
-	data, _ := canon.Parse(x.data) // the reader has parsed it
-
-	return data, Place{}, nil
-}
-
 // findTargets looks up the stored objects that some rows name by their keys.
 func (o *outdatedRows) findTargets(ctx context.Context, rows []placedRow) {
 	if !o.HasReferences() {
@@ -214,7 +207,7 @@ func (o *outdatedRows) findTargets(ctx context.Context, rows []placedRow) {
 
 	byOwner := map[urn.ID][]canon.Value{}
 	for _, x := range rows {
-		if data, place, err := o.translated(x, AnyRow); err == nil {
+		if data, place, err := o.translate(x.data, AnyRow); err == nil {
 			byOwner[place.Owner] = append(byOwner[place.Owner], data)
 		}
 	}

@@ -160,7 +160,7 @@ func (p *parser) parse(ctx context.Context, content *io.SectionReader) error {
 		return err
 	}
 
-	if err := plan.WarnOfLaterChanges(ctx, nil); err != nil {
+	if err := plan.WarnOfLaterChanges(ctx, importplan.Untranslated); err != nil {
 		return err
 	}
 
