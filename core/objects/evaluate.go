@@ -350,6 +350,7 @@ func (q *query) read(id search.ID) *search.Document {
 	}
 
 	q.tested.add(h.Type)
+	q.imports.read = q.imports.read || h.IsImport()
 
 	d, mask := document(q.v, h)
 	q.NoteMask(mask)

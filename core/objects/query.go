@@ -71,8 +71,8 @@ type query struct {
 	tested *testedTypes
 	// steps is nil until a query with steps runs.
 	steps *stepReader
-	// hasInnerImports reports that a subquery, or an order by referrers, has read imports.
-	hasInnerImports bool
+	// imports decides the warning about their references.
+	imports metImports
 }
 
 // keyOrders are the orders that the indexes have.

@@ -30,12 +30,13 @@ func (r Referrers) AppendJSON(b []byte) []byte {
 // setReferrers adds one entry to the referrers of each object in some lists.
 func (r *relations) setReferrers(referrer search.Referrer, lists ...[]Object) error {
 	found := map[urn.ID]*Referrers{}
+	hasImports := false
 	for _, o := range slices.Concat(lists...) {
 		found[o.ID] = &Referrers{}
-		r.followsImports = r.followsImports || o.Origin != nil
+		hasImports = hasImports || o.Origin != nil
 	}
 
-	if err := r.countReferrers(referrer, found); err != nil {
+	if err := r.countReferrers(referrer, found, hasImports); err != nil {
 		return err
 	}
 
@@ -52,7 +53,7 @@ func (r *relations) setReferrers(referrer search.Referrer, lists ...[]Object) er
 }
 
 // countReferrers fills the entries of some objects. It runs one query for all referrers, and one for the caller's own.
-func (r *relations) countReferrers(referrer search.Referrer, found map[urn.ID]*Referrers) error {
+func (r *relations) countReferrers(referrer search.Referrer, found map[urn.ID]*Referrers, hasImports bool) error {
 	if len(found) == 0 {
 		return nil
 	}
@@ -82,7 +83,7 @@ func (r *relations) countReferrers(referrer search.Referrer, found map[urn.ID]*R
 		q := &query{Query: referring, v: v, in: in, referred: through}
 		defer r.hidden.NoteHiddenIn(referrer.Type, &q.Query)
 
-		return q.collect(func(from search.ID, values []search.Value) (work int) {
+		count, err := q.collect(func(from search.ID, values []search.Value) (work int) {
 			for text := range distinctTexts(values) {
 				if to := found[urn.ID(text)]; to != nil {
 					note(from, to)
@@ -90,6 +91,11 @@ func (r *relations) countReferrers(referrer search.Referrer, found map[urn.ID]*R
 			}
 			return 0
 		})
+		if err == nil && hasImports && q.readsImports() {
+			r.followsImports = true
+		}
+
+		return count, err
 	}
 	count, err := eachReference(func(_ search.ID, to *Referrers) { to.Count++ })
 	if err != nil || count == 0 {

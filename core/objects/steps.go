@@ -35,6 +35,8 @@ type targetType struct {
 	finder *search.Finder
 	// singles counts the targets that were read from the state, and tablesAt is the count at which to get the tables.
 	singles, tablesAt int
+	// hasImports reports that a target was an import. Until then the finder omits them, so that a read notices the first.
+	hasImports bool
 }
 
 // targetReads counts targets that have the same read policy.
@@ -91,16 +93,18 @@ func (s *stepReader) Value(step *search.Step, id search.ID) (_ search.Value, wor
 		return nil, search.WorkPerObject
 	}
 
-	if step.IsReference && t.IsImport() {
-		s.q.FollowsImports = true
-	}
-
 	s.countSingle(t)
 	typ := s.typeOf(step, t.Type)
+	if t.IsImport() {
+		typ.hasImports = true
+		s.q.imports.targets = true
+		s.q.FollowsImports = s.q.FollowsImports || step.IsReference
+	}
+
 	typ.singles++
 	if typ.singles == typ.tablesAt {
 		typ.tablesAt *= 4
-		typ.finder = s.newFinder(step, typ)
+		typ.finder = s.newFinder(typ)
 	}
 
 	d, mask := document(t.v, t.Header)
@@ -131,7 +135,7 @@ func (s *stepReader) typeOf(step *search.Step, name string) *targetType {
 }
 
 // newFinder returns a finder for the tables of a type that are ready, or nil. The cache goes on to load the others.
-func (s *stepReader) newFinder(step *search.Step, typ *targetType) *search.Finder {
+func (s *stepReader) newFinder(typ *targetType) *search.Finder {
 	cache, ok := cacheOf(s.v)
 	if !ok || s.v.Caller.AllData {
 		return nil
@@ -148,7 +152,7 @@ func (s *stepReader) newFinder(step *search.Step, typ *targetType) *search.Finde
 	}
 
 	q.selection = q.selectObjects(search.Skip)
-	if !q.selection.Cacheable() || (step.IsReference && q.readsImports()) { // only a single read notices an import
+	if !q.selection.Cacheable() {
 		return nil
 	}
 
@@ -159,7 +163,11 @@ func (s *stepReader) newFinder(step *search.Step, typ *targetType) *search.Finde
 	e.tables = cache.ReadyTables(q.v, q.selection.Sources(), run.Needs())
 	e.setGate(past)
 
-	return run.NewFinder(e.inputs(e.accepted), e.gate)
+	sources := slices.DeleteFunc(e.accepted, func(at int) bool {
+		return q.selection.Sources()[at].Sealed && !typ.hasImports
+	})
+
+	return run.NewFinder(e.inputs(sources), e.gate)
 }
 
 // countSingle counts a target that was read from the state.

@@ -315,11 +315,17 @@ func (p *presentation) compareGet(id urn.ID) {
 	}
 }
 
-// meetsImports reports whether a get counts the referrers of an import, or expands a reference in one.
+// meetsImports reports whether a get looks for imports that refer to an import, or expands a reference in one.
 func (p *presentation) meetsImports(o objects.Object, included *map[urn.ID]objects.Object) bool {
 	isImport := func(o objects.Object) bool { return o.Origin != nil }
-	if p.referringType != "" {
-		return isImport(o) || (included != nil && slices.ContainsFunc(slices.Collect(maps.Values(*included)), isImport))
+	shown := []objects.Object{o}
+	if included != nil {
+		shown = slices.AppendSeq(shown, maps.Values(*included))
+	}
+
+	importsRefer := slices.ContainsFunc(p.referring, func(it item) bool { return isImport(it.Object) })
+	if importsRefer && slices.ContainsFunc(shown, isImport) {
+		return true
 	}
 
 	return p.expands && isImport(o) && slices.ContainsFunc(itemOf(o).elements("data.ref"), func(v any) bool {
