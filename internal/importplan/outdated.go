@@ -171,7 +171,6 @@ func (o *outdatedRows) compare(at placedRow, x pair) {
 // linked returns some rows with IDs in place of keys and former IDs. It omits those whose import will fail.
 func (o *outdatedRows) linked(ctx context.Context, rows []placedRow) (all []placedRow) {
 	o.findTargets(ctx, rows)
-	defer o.forgetTargets()
 
 	for _, x := range rows {
 		delete(o.open, x.index)
@@ -199,7 +198,7 @@ func (o *outdatedRows) linked(ctx context.Context, rows []placedRow) (all []plac
 	return all
 }
 
-// findTargets looks up the stored objects that some rows name by their keys.
+// findTargets looks up the stored objects that some rows name by their keys. The import shares the results.
 func (o *outdatedRows) findTargets(ctx context.Context, rows []placedRow) {
 	if !o.HasReferences() {
 		return
@@ -215,6 +214,7 @@ func (o *outdatedRows) findTargets(ctx context.Context, rows []placedRow) {
 	for _, owner := range slices.Sorted(maps.Keys(byOwner)) {
 		if err := o.FindTargets(ctx, owner, byOwner[owner]); err != nil {
 			o.isIncomplete = true
+			o.forgetTargets() // the import must not take these keys for missing
 		}
 	}
 }

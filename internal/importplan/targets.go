@@ -101,7 +101,7 @@ func (p *Plan) FindTargets(ctx context.Context, principal urn.ID, rows []canon.V
 	return nil
 }
 
-// forgetTargets frees the results of FindTargets.
+// forgetTargets discards the results of FindTargets.
 func (p *Plan) forgetTargets() {
 	for _, r := range p.references {
 		clear(r.stored)

@@ -160,10 +160,6 @@ func (p *parser) parse(ctx context.Context, content *io.SectionReader) error {
 		return err
 	}
 
-	if err := plan.WarnOfLaterChanges(ctx, importplan.Untranslated); err != nil {
-		return err
-	}
-
 	if p.file.Sheet != "" {
 		p.out.Format = "xlsx"
 		p.out.Sheet = p.file.Sheet
@@ -186,6 +182,11 @@ func (p *parser) parse(ctx context.Context, content *io.SectionReader) error {
 	}
 
 	if err := p.linkRows(ctx, plan); err != nil {
+		return err
+	}
+
+	// linkRows has looked up all targets, and has reserved their memory.
+	if err := plan.WarnOfLaterChanges(ctx, importplan.Untranslated); err != nil {
 		return err
 	}
 
