@@ -9,17 +9,19 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
 
 // AcceptInput contains an invitation.
 type AcceptInput struct {
-	OrgID         urn.ID    `json:"org_id" op:"required,id=org" doc:"your organization"`
-	Invitation    op.JSON   `json:"invitation" op:"required,secret,max=128KiB" doc:"the content of the invitation file"`
-	Name          string    `json:"name,omitempty" op:"max=128" doc:"your name for the connector; the partner's name if absent"`
-	Send          []string  `json:"send,omitzero" op:"compared,max=16,words,clear=no types at all" doc:"the types that you agree to send; all that the partner asks for if absent"`
-	Receive       []string  `json:"receive,omitzero" op:"compared,max=16,words,clear=no types at all" doc:"the types that you agree to receive; all that the partner offers if absent"`
+	OrgID      urn.ID   `json:"org_id" op:"required,id=org" doc:"your organization"`
+	Invitation op.JSON  `json:"invitation" op:"required,secret,max=128KiB" doc:"the content of the invitation file"`
+	Name       string   `json:"name,omitempty" op:"max=128" doc:"your name for the connector; the partner's name if absent"`
+	Send       []string `json:"send,omitzero" op:"compared,max=16,words,clear=no types at all" doc:"the types that you agree to send; all that the partner asks for if absent"`
+	Receive    []string `json:"receive,omitzero" op:"compared,max=16,words,clear=no types at all" doc:"the types that you agree to receive; all that the partner offers if absent"`
+	Extras
 	AllowInternal bool      `json:"allow_internal,omitempty" doc:"allow a partner at an internal address; the nodes must also have it in --outbound-allow"`
 	Prepared      *Prepared `json:"prepared,omitempty" op:"prepared" doc:"the agreement that the partner has accepted"`
 }
@@ -27,6 +29,7 @@ type AcceptInput struct {
 // Accept pairs with the inviter. If the command is lost after the call of the partner, a repetition gets the same answer there.
 var Accept = op.NewCommand(Ops, op.Spec[AcceptInput, Connector]{
 	Name:    "accept",
+	Schema:  2,
 	Since:   feature.Connectors,
 	Summary: "Accept the invitation of an organization on another cluster.",
 	Doc:     "This calls the partner. Afterwards compare the six words of both clusters with its administrator, and approve.",
@@ -54,7 +57,7 @@ var Accept = op.NewCommand(Ops, op.Spec[AcceptInput, Connector]{
 	if p == nil || p.Identity == nil {
 		return Connector{}, notPrepared()
 	}
-	a, f := wire.ParseAgreement(p.Agreement)
+	a, f := parseAgreement(tx, p.Agreement)
 	if f != nil {
 		return Connector{}, f
 	}
@@ -66,6 +69,7 @@ var Accept = op.NewCommand(Ops, op.Spec[AcceptInput, Connector]{
 		return Connector{}, f
 	}
 	c := &Row{OrgID: in.OrgID, Name: cmp.Or(in.Name, a.Inviter.Name), Role: Acceptor, AllowInternal: in.AllowInternal}
+	c.Checks = optional.Or(in.Checks, false)
 	if f := create(tx, c, p, a); f != nil {
 		return Connector{}, f
 	}
@@ -128,6 +132,11 @@ func (in *AcceptInput) complete(v *op.View, keys Keys, side *local, offer *wire.
 	if f := cmp.Or(narrow(send, "send", in.Send), narrow(receive, "receive", in.Receive)); f != nil {
 		return nil, f
 	}
+
+	if f := in.narrowExtras(v, &a.Terms); f != nil {
+		return nil, f
+	}
+
 	text := wire.Encode(a)
 	if c, ok := FindLink(v, a.Link); ok && !c.isAcceptance(v, in.OrgID, text) {
 		return nil, invitationUsed()
@@ -137,6 +146,22 @@ func (in *AcceptInput) complete(v *op.View, keys Keys, side *local, offer *wire.
 		return nil, err
 	}
 	return &Pairing{Offer: offer, Identity: *side.Statement, Key: key, Agreement: text, AllowInternal: in.AllowInternal, Time: v.Time}, nil
+}
+
+// narrowExtras removes the offered terms that the caller declines, or that the feature level does not know.
+func (in *AcceptInput) narrowExtras(v state.View, terms *wire.Terms) *fault.Fault {
+	offered := *terms
+	in.Extras.applyTo(Acceptor, terms)
+	dropUnsupported(v, terms)
+
+	if !terms.Within(&offered) {
+		const why = "the invitation does not offer files or routing as you ask; " +
+			"accept it without them, and propose them with weir connector set-terms"
+
+		return fault.New(fault.TermsRefused, why).With("side", Local)
+	}
+
+	return nil
 }
 
 // narrow keeps the offered types that are named, by either of their names or by both; all if names is nil.

@@ -70,7 +70,7 @@ func (c *Row) agreementOf(v state.View, text string, parsed *wire.Agreement, aut
 func (c *Row) keep(tx *op.Tx, a *Agreement) {
 	current, agreed := c.Agreement(tx, c.InForce)
 	next := !agreed || a.Version > current.Version
-	was, sent := c.InForce, c.Terms(tx).Send
+	was, sent := c.InForce, c.Terms(tx)
 	switch {
 	case a.Local == 0 && next:
 		c.Offered = a.Digest
@@ -97,12 +97,18 @@ func (c *Row) keep(tx *op.Tx, a *Agreement) {
 }
 
 // compareTerms starts the comparison after a change of the terms, or the first epoch. sent has the earlier terms.
-func compareTerms(tx *op.Tx, c *Row, sent wire.Direction) {
-	now := c.Terms(tx).Send
+func compareTerms(tx *op.Tx, c *Row, sent Terms) {
+	now := c.Terms(tx)
+	isDropped := func(t wire.Type) bool {
+		_, kept := now.Send.Find(t.Type)
+		return !kept
+	}
+
 	updateFlow(tx, c.ID, func(f *Flow) {
-		if slices.ContainsFunc(sent.Types, func(t wire.Type) bool { _, kept := now.Find(t.Type); return !kept }) {
+		if slices.ContainsFunc(sent.Send.Types, isDropped) || (sent.Files && !now.Files) {
 			f.Out.Withdraw(tx, tx.Time(), true)
 		}
+
 		f.Out.Compare()
 		if f.Out.Last.Epoch == 0 && c.InForce != "" {
 			f.Out.StartEpoch(tx, 0)
@@ -113,7 +119,7 @@ func compareTerms(tx *op.Tx, c *Row, sent wire.Direction) {
 // restrict replaces the restriction of one side. The next entry states or records it.
 func restrict(tx *op.Tx, c *Row, side string, terms *wire.Terms) {
 	a, _ := c.Agreement(tx, cmp.Or(c.InForce, c.awaited()))
-	sent := c.Terms(tx).Send
+	sent := c.Terms(tx)
 	r := &Restriction{Terms: *terms, Entry: nextEntry(tx)}
 	if side == Local {
 		a.LocalRestriction = r
@@ -148,6 +154,8 @@ func (c *Row) keptRestriction(v state.View, proposal *Agreement) (wire.Terms, bo
 		return next
 	}
 
+	flag := func(agreed, own, next wire.Flag) wire.Flag { return next && (own || !agreed) }
+
 	direction := func(agreed, own, next *wire.Direction) wire.Direction {
 		return wire.Direction{
 			BytesPerMinute:   number(agreed.BytesPerMinute, own.BytesPerMinute, next.BytesPerMinute),
@@ -157,6 +165,7 @@ func (c *Row) keptRestriction(v state.View, proposal *Agreement) (wire.Terms, bo
 				_, is := own.Find(t.Type)
 				return was && !is
 			}),
+			Routing: flag(agreed.Routing, own.Routing, next.Routing),
 		}
 	}
 
@@ -165,6 +174,7 @@ func (c *Row) keptRestriction(v state.View, proposal *Agreement) (wire.Terms, bo
 		AcceptorSends: direction(&was.AcceptorSends, &own.AcceptorSends, &next.AcceptorSends),
 		InviterSends:  direction(&was.InviterSends, &own.InviterSends, &next.InviterSends),
 		LeaseSeconds:  number(was.LeaseSeconds, own.LeaseSeconds, next.LeaseSeconds),
+		Files:         flag(was.Files, own.Files, next.Files),
 	}
 
 	return kept, !kept.Equal(next)
@@ -174,6 +184,7 @@ func (c *Row) keptRestriction(v state.View, proposal *Agreement) (wire.Terms, bo
 type Terms struct {
 	Send, Receive wire.Direction
 	LeaseSeconds  uint64
+	Files         bool
 }
 
 // directions returns the parts of terms that a role sends and receives.
@@ -186,7 +197,7 @@ func directions(role string, t *wire.Terms) (send, receive *wire.Direction) {
 
 func (c *Row) oriented(t wire.Terms) Terms {
 	send, receive := directions(c.Role, &t)
-	return Terms{Send: *send, Receive: *receive, LeaseSeconds: t.LeaseSeconds}
+	return Terms{Send: *send, Receive: *receive, LeaseSeconds: t.LeaseSeconds, Files: bool(t.Files)}
 }
 
 // Terms returns what the agreement in force and both restrictions allow; nothing without an agreement.
@@ -200,4 +211,28 @@ func (c *Row) Terms(v state.View) Terms {
 		t = t.Intersect(&a.RemoteRestriction.Terms)
 	}
 	return c.oriented(t)
+}
+
+// ExpectedTerms is Terms, but returns those of the first agreement while that waits for approvals.
+func (c *Row) ExpectedTerms(v state.View) Terms {
+	if a, known := c.Agreement(v, c.awaited()); known && c.InForce == "" {
+		return c.oriented(a.Terms)
+	}
+
+	return c.Terms(v)
+}
+
+// EverSent reports whether an agreement with both approvals has let this side send a type, and its files if withFiles is
+// set.
+func (c *Row) EverSent(v state.View, typ string, withFiles bool) bool {
+	for a := range agreements.Under(v, c.ID) {
+		state.Charge(v, state.RecordWork)
+
+		terms := c.oriented(a.Terms)
+		if _, sent := terms.Send.Find(typ); sent && a.Local != 0 && a.Remote != nil && (terms.Files || !withFiles) {
+			return true
+		}
+	}
+
+	return false
 }

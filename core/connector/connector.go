@@ -75,12 +75,14 @@ type Row struct {
 	ApprovedAt state.Time `cbor:"18,keyasint,omitempty" json:"approved_at,omitzero"`
 	ApprovedBy urn.ID     `cbor:"19,keyasint,omitempty" json:"approved_by,omitempty"`
 	End        End        `cbor:"20,keyasint,omitzero" json:"end,omitzero"`
-	// KeyRef names the key under which new imports are sealed.
+	// KeyRef names the key that all imports share below feature.PartnerRecords. It is destroyed once each has its own.
 	KeyRef string `cbor:"21,keyasint" json:"key_ref"`
 	// Incarnation is the incarnation of this cluster at the pairing.
 	Incarnation uint64 `cbor:"22,keyasint" json:"incarnation"`
 	Lost        Losses `cbor:"23,keyasint,omitzero" json:"lost,omitzero"`
 	Version     uint64 `cbor:"24,keyasint" json:"version"`
+	// Checks applies the schemas of this side to the partner's objects.
+	Checks bool `cbor:"25,keyasint,omitempty" json:"checks,omitempty"`
 }
 
 // Suspension contains the reason of each side that has suspended the connector.

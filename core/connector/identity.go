@@ -31,6 +31,8 @@ type Own struct {
 	RotatedAt uint64 `cbor:"6,keyasint,omitempty"`
 	// Digest is the digest of the statement's body.
 	Digest string `cbor:"7,keyasint"`
+	// Extensions are those that the statement announces.
+	Extensions wire.Names `cbor:"8,keyasint,omitempty"`
 	// CopyID gives a copy of a cluster other TLS keys than its original, which has the same keyring.
 	CopyID string `cbor:"-"`
 }
@@ -87,6 +89,7 @@ func (o *Own) Unconfirmed(v state.View) (n uint64) {
 func (o *Own) announce(tx *op.Tx, i *wire.Identity) {
 	body := wire.Encode(i)
 	o.Sequence, o.LogKey, o.Digest = nextEntry(tx), i.LogKey, wire.Digest(body)
+	o.Extensions = i.Extensions
 	owns.Put(tx.Tx, o)
 	tx.Record(op.Record{
 		Action: wire.ActionIdentity, Entity: EntityStatement, TargetID: EntityIdentity,
@@ -105,6 +108,7 @@ type AnnounceInput struct {
 // Announce writes an identity statement after a key or an endpoint has changed.
 var Announce = op.NewCommand(Ops, op.Spec[AnnounceInput, op.Nothing]{
 	Name:    "announce",
+	Schema:  2,
 	Since:   feature.Connectors,
 	Summary: "Write the identity statement of the cluster.",
 	Access:  op.Internal("update"),
@@ -193,6 +197,7 @@ type RotateKeyInput struct {
 // RotateKey announces the next TLS key.
 var RotateKey = op.NewCommand(Ops, op.Spec[RotateKeyInput, Identity]{
 	Name:    "rotate_key",
+	Schema:  2,
 	Since:   feature.Connectors,
 	Summary: "Replace the TLS key with which the cluster talks to partners.",
 	Doc:     "Both keys are served until every partner has confirmed the new one. The log key changes only with a restore.",

@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -39,6 +40,7 @@ type Invitation struct {
 // Invite creates a connector that waits for its partner.
 var Invite = op.NewCommand(Ops, op.Spec[InviteInput, Invitation]{
 	Name:       "invite",
+	Schema:     2,
 	Since:      feature.Connectors,
 	Summary:    "Invite an organization on another cluster to exchange objects.",
 	Doc:        "Send the invitation to an administrator of the partner. Nothing is exchanged before both sides have approved.",
@@ -65,6 +67,7 @@ var Invite = op.NewCommand(Ops, op.Spec[InviteInput, Invitation]{
 		return Invitation{}, f
 	}
 	c := &Row{OrgID: in.OrgID, Name: in.Name, Role: Inviter, AllowInternal: in.AllowInternal}
+	c.Checks = optional.Or(in.Checks, false)
 	if f := create(tx, c, in.Prepared, draft); f != nil {
 		return Invitation{}, f
 	}
@@ -125,7 +128,7 @@ func (c *Row) CheckPair(v state.View, now state.Time, statement *wire.Statement,
 	if f != nil {
 		return nil, f
 	}
-	a, f := wire.ParseAgreement(agreement)
+	a, f := parseAgreement(v, agreement)
 	if f != nil {
 		return nil, f
 	}
@@ -146,6 +149,10 @@ func (c *Row) CheckPair(v state.View, now state.Time, statement *wire.Statement,
 	if draft, f := wire.ParseAgreement(stored.Text); f != nil || !a.Completes(draft, i.LogKey) {
 		return nil, fault.New(fault.TermsRefused, "the agreement goes beyond the invitation; accept its terms or narrower ones, or ask for a new invitation")
 	}
+	if f := checkAnnounced(&a.Terms, i.Extensions); f != nil {
+		return nil, f
+	}
+
 	return &Candidate{Identity: i, statement: s, agreement: a}, checkForeign(v, i)
 }
 

@@ -91,6 +91,8 @@ func (k Keys) Identity(v state.View, own *Own) (wire.Identity, error) {
 	}
 	served, err := k.Served(own)
 	i := wire.Identity{Endpoints: own.Endpoints(), LogKey: log.VerifierKey(), Protocols: []uint64{wire.Protocol}, WitnessKey: cosigner.VerifierKey()}
+	i.Extensions = own.Extensions
+
 	for _, key := range served {
 		i.TLSKeys = append(i.TLSKeys, wire.Pin(key))
 	}

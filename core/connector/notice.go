@@ -176,6 +176,7 @@ func handle(tx *op.Tx, c *Row, s *wire.Verified) error {
 	case *wire.Approval:
 		handleApproval(tx, c, s, body.Agreement)
 	case *wire.Restriction:
+		dropUnsupported(tx, &body.Terms)
 		restrict(tx, c, Remote, &body.Terms)
 	case *wire.Transition:
 		handleTransition(tx, c, s.Action, body.Known())
@@ -224,7 +225,7 @@ func handleApproval(tx *op.Tx, c *Row, s *wire.Verified, agreement string) {
 // proposalOf returns the version that the partner proposes, unless it renames a side.
 func (c *Row) proposalOf(v state.View, text string) (*Agreement, bool) {
 	stored, agreed := c.Agreement(v, c.InForce)
-	next, f := wire.ParseAgreement(text)
+	next, f := parseAgreement(v, text)
 	if !agreed || f != nil {
 		return nil, false
 	}

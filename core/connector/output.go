@@ -40,6 +40,7 @@ type Details struct {
 	Agreement        *ShownAgreement `json:"agreement,omitempty" doc:"the agreement in force, or the first one while it waits for approvals"`
 	Proposal         *ShownAgreement `json:"proposal,omitempty" doc:"the next version, while it waits for an approval"`
 	Terms            *ShownTerms     `json:"terms,omitempty" doc:"what the agreement and the restrictions of both sides allow now"`
+	Checks           bool            `json:"checks,omitempty" doc:"whether your schemas apply to new versions from the partner"`
 	PrincipalID      urn.ID          `json:"principal_id,omitempty" doc:"the principal that reads the outgoing objects and owns the imports"`
 	AllowInternal    bool            `json:"allow_internal,omitempty" doc:"whether the partner may have an internal address"`
 	ExpiresAt        state.Time      `json:"expires_at,omitzero" doc:"when the pairing ends unless both sides have approved"`
@@ -74,17 +75,21 @@ type RestrictedTerms struct {
 
 // ShownTerms are terms in replies, as this side sees them.
 type ShownTerms struct {
-	Send          []string `json:"send" doc:"the types that this side sends"`
-	Receive       []string `json:"receive" doc:"the types that it receives"`
-	Limits        Limits   `json:"limits" doc:"the rates at which it sends"`
-	ReceiveLimits Limits   `json:"receive_limits" doc:"the rates at which it receives"`
-	LeaseSeconds  uint64   `json:"lease_seconds" doc:"how long copies stay readable while the partner is silent"`
+	Send           []string `json:"send" doc:"the types that this side sends"`
+	Receive        []string `json:"receive" doc:"the types that it receives"`
+	Limits         Limits   `json:"limits" doc:"the rates at which it sends"`
+	ReceiveLimits  Limits   `json:"receive_limits" doc:"the rates at which it receives"`
+	LeaseSeconds   uint64   `json:"lease_seconds" doc:"how long copies stay readable while the partner is silent"`
+	Files          bool     `json:"files,omitempty" doc:"whether files travel with their objects"`
+	Routing        bool     `json:"routing,omitempty" doc:"whether the partner may share your objects within its organization"`
+	ReceiveRouting bool     `json:"receive_routing,omitempty" doc:"whether you may share its objects within yours"`
 }
 
 func (t Terms) shown() *ShownTerms {
 	return &ShownTerms{
 		Send: typeNames(&t.Send), Receive: typeNames(&t.Receive), LeaseSeconds: t.LeaseSeconds,
 		Limits: Limits{t.Send.ObjectsPerMinute, t.Send.BytesPerMinute}, ReceiveLimits: Limits{t.Receive.ObjectsPerMinute, t.Receive.BytesPerMinute},
+		Files: t.Files, Routing: bool(t.Send.Routing), ReceiveRouting: bool(t.Receive.Routing),
 	}
 }
 
@@ -120,6 +125,8 @@ func describe(v *op.View, c *Row, p Progress) Connector {
 		},
 	}
 	s.AgreementVersion = s.Agreement.Version
+	s.Checks = c.Checks
+
 	if c.Paired() {
 		s.Partner = &ShownPartner{c.Partner, wire.Words(c.Partner.LogKey)}
 	}

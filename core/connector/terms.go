@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -18,6 +19,25 @@ type TermsInput struct {
 	Receive      []string `json:"receive,omitzero" op:"compared,max=16,words,clear=no types at all" doc:"the object types that you receive, in the same form"`
 	Limits       Limits   `json:"limits,omitzero" doc:"the rates of each direction"`
 	LeaseSeconds uint64   `json:"lease_seconds,omitempty" op:"min=10,max=3600" doc:"how long copies stay readable while the partner is silent; 60 for a new connector"`
+	Extras
+}
+
+// Extras contains the settings that are off by default. All but Checks are terms, which the partner must support.
+type Extras struct {
+	Files          *bool `json:"files,omitempty" op:"schema=2,since=13" doc:"send and receive the files of objects too"`
+	Routing        *bool `json:"routing,omitempty" op:"schema=2,since=13" doc:"let the partner share your objects within its organization"`
+	ReceiveRouting *bool `json:"receive_routing,omitempty" op:"schema=2,since=13" doc:"be allowed to share the partner's objects within your organization"`
+	Checks         *bool `json:"checks,omitempty" op:"schema=2,since=13" doc:"reject new versions from the partner that violate your schemas; needs no approval"`
+}
+
+// applyTo replaces the given terms.
+func (in *Extras) applyTo(role string, t *wire.Terms) {
+	replace := func(term *wire.Flag, with *bool) { *term = wire.Flag(optional.Or(with, bool(*term))) }
+
+	send, receive := directions(role, t)
+	replace(&t.Files, in.Files)
+	replace(&send.Routing, in.Routing)
+	replace(&receive.Routing, in.ReceiveRouting)
 }
 
 // Limits are the rates of a direction.
@@ -48,6 +68,7 @@ func (in *TermsInput) applyTo(role string, t wire.Terms) wire.Terms {
 	send, receive := directions(role, &t)
 	replace(send, in.Send)
 	replace(receive, in.Receive)
+	in.Extras.applyTo(role, &t)
 	t.LeaseSeconds = cmp.Or(in.LeaseSeconds, t.LeaseSeconds)
 	return t
 }
@@ -63,13 +84,14 @@ type SetTermsInput struct {
 // SetTerms restricts the agreement, or proposes its next version.
 var SetTerms = op.NewCommand(Ops, op.Spec[SetTermsInput, Connector]{
 	Name:    "set_terms",
+	Schema:  2,
 	Since:   feature.Connectors,
 	Summary: "Change what a connector exchanges.",
 	Doc: "Terms within the agreement apply at once, and copies of other types are withdrawn. Terms beyond it are a proposal, which changes nothing " +
 		"until the partner approves it; a later call replaces it. Absent fields stay as they are.",
 	Route:    "PATCH /v1/connectors/{id}/terms",
 	Access:   op.Anyone("update"),
-	Faults:   manageFaults(fault.ConnectorInactive),
+	Faults:   manageFaults(fault.ConnectorInactive, fault.TermsRefused),
 	Example:  SetTermsInput{ID: ExampleID, TermsInput: TermsInput{Receive: []string{"order", "quote"}}},
 	Result:   example,
 	Undo:     Stated,
@@ -83,6 +105,14 @@ var SetTerms = op.NewCommand(Ops, op.Spec[SetTermsInput, Connector]{
 	current, agreed := c.Agreement(tx, c.InForce)
 	if !agreed || c.Ended() {
 		return Connector{}, c.inactive("both sides must approve it first")
+	}
+
+	if in.Checks != nil {
+		c.setChecks(tx, *in.Checks)
+
+		if in.isOnlyChecks() { // an open proposal stays
+			return reply(tx, c), nil
+		}
 	}
 
 	own := current.own()
@@ -107,6 +137,26 @@ var SetTerms = op.NewCommand(Ops, op.Spec[SetTermsInput, Connector]{
 	return reply(tx, c), nil
 })
 
+// isOnlyChecks reports whether the input changes no term.
+func (in *TermsInput) isOnlyChecks() bool {
+	return in.Send == nil && in.Receive == nil && in.Limits == Limits{} && in.LeaseSeconds == 0 &&
+		in.Extras == Extras{Checks: in.Checks}
+}
+
+// setChecks turns the checks of new versions on or off. Without them, the partner sends the rejected versions again.
+func (c *Row) setChecks(tx *op.Tx, on bool) {
+	if c.Checks == on {
+		return
+	}
+
+	c.Checks = on
+	c.save(tx, "update", fault.Member{Name: "checks", Value: on})
+
+	if !on {
+		c.AskToCompare(tx)
+	}
+}
+
 func stateRestriction(tx *op.Tx, c *Row, terms wire.Terms) {
 	restrict(tx, c, Local, &terms)
 	c.inform(tx, wire.ActionRestrict, &wire.Restriction{Terms: terms})
@@ -126,6 +176,12 @@ func (c *Row) AskToCompare(tx *op.Tx) {
 
 // propose offers the next version. If the organization requires a second person, the partner learns of it with that approval.
 func propose(tx *op.Tx, c *Row, current *Agreement, terms wire.Terms) *fault.Fault {
+	if terms.Extensions() != nil {
+		if f := checkAnnounced(&terms, c.PartnerExtensions(tx)); f != nil {
+			return f
+		}
+	}
+
 	next, f := wire.ParseAgreement(current.Text)
 	if f != nil {
 		return f

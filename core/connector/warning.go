@@ -1,8 +1,6 @@
 package connector
 
 import (
-	"cmp"
-
 	"github.com/weir-store/weir/core/connector/wire"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/feature"
@@ -22,10 +20,8 @@ func ShareWarning(tx *op.Tx, p *tenancy.Projection) (warning string) {
 	if !ok || !feature.ConnectorNotices.Enabled(tx) {
 		return ""
 	}
-	terms := c.Terms(tx)
-	if a, known := c.Agreement(tx, cmp.Or(c.InForce, c.awaited())); known && c.InForce == "" {
-		terms = c.oriented(a.Terms)
-	}
+
+	terms := c.ExpectedTerms(tx)
 	switch _, allowed := terms.Send.Find(p.ObjectType); {
 	case allowed:
 		return ""

@@ -536,6 +536,9 @@ const (
 	// OutrankedImpersonations rejects a command under an impersonation whose user has since received access that the
 	// impersonator lacks. At earlier levels, only the receiving node checks that, before the log.
 	OutrankedImpersonations Gate = 13
+	// PartnerRecords gives each import its own key, and adds purges, files, routing and checks to connectors. At earlier
+	// levels, the imports of a connector share one key, and the new fields of a partner are ignored.
+	PartnerRecords Gate = 13
 	// PathReadings makes the path of a rule cover the field that it names in a filter, and gives the rules of an object
 	// the default texts in an organization and in public. At earlier levels, commands read paths literally, and keep the
 	// texts.

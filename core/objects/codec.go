@@ -27,6 +27,13 @@ func (h *Header) EncodeRow() []byte {
 		origin := state.NewMemberWriter(w.Encoded)
 		origin.Text(1, string(h.Origin.ObjectID))
 		origin.Uint(2, h.Origin.Version)
+		if h.Origin.Redacted {
+			origin.True(3)
+		}
+		if h.Origin.Since != 0 {
+			origin.Uint(4, h.Origin.Since)
+		}
+
 		w.Encoded = origin.Encoded
 	}
 	optional(&w, 12, h.OfferedBy)
@@ -175,6 +182,13 @@ func (x *Version) EncodeRow() []byte {
 		w.Field(17)
 		w.Encoded = append(w.Encoded, state.MustMarshal(x.Reverts)...)
 	}
+	if x.OriginRedacted {
+		w.True(18)
+	}
+	if x.Outdated {
+		w.True(19)
+	}
+
 	return w.Encoded
 }
 
@@ -212,6 +226,8 @@ func (x *Version) DecodeRow(b []byte) bool {
 			x.Edit = bytes.Clone(r.Bytes())
 		case 15:
 			x.Copies = r.Uint()
+		case 18:
+			x.OriginRedacted = r.True()
 		default:
 			r.Fail()
 		}

@@ -16,6 +16,10 @@ import (
 type Origin struct {
 	ObjectID urn.ID `cbor:"1,keyasint"`
 	Version  uint64 `cbor:"2,keyasint"`
+	// Redacted reports that the partner has hidden a part of the newest version.
+	Redacted bool `cbor:"3,keyasint,omitempty"`
+	// Since is the first version that the import's own key opens. Earlier ones were withdrawn.
+	Since uint64 `cbor:"4,keyasint,omitempty"`
 }
 
 // OriginInfo is the representation of an Origin in responses.
@@ -23,6 +27,8 @@ type OriginInfo struct {
 	ObjectID    string `json:"object_id" doc:"ID of the object at the partner"`
 	Version     uint64 `json:"version" doc:"number of the returned version at the partner"`
 	ConnectorID urn.ID `json:"connector_id" doc:"the connector that received the object"`
+	Redacted    bool   `json:"redacted,omitempty" doc:"true if the partner has hidden fields, so that the data are incomplete"`
+	Outdated    bool   `json:"outdated,omitempty" doc:"true if the partner has a newer version that was rejected or has not arrived"`
 }
 
 // IsImport reports whether the object is an import.

@@ -117,6 +117,10 @@ type Version struct {
 	Proposed Proposed `cbor:"16,keyasint,omitzero"`
 	// Reverts has the newest versions that an undo by field has reverted with this one, for an object in a branch.
 	Reverts []uint64 `cbor:"17,keyasint,omitempty"`
+	// OriginRedacted reports that the partner has hidden a part of this version of an import.
+	OriginRedacted bool `cbor:"18,keyasint,omitempty"`
+	// Outdated marks a version of an import that repeats the one before it, because the partner's next one was not stored.
+	Outdated bool `cbor:"19,keyasint,omitempty"`
 }
 
 // Body is the content of a version, separate from its properties so that it can be
@@ -126,7 +130,8 @@ type Version struct {
 type Body struct {
 	// Alg is "plain"; for encrypted content it names the cipher.
 	Alg string `cbor:"1,keyasint"`
-	// KeyRef names the key of an import. Other objects have their own, under their ID.
+	// KeyRef names the key of a connector, which its imports share below feature.PartnerRecords. All other content has
+	// the key of its object, under that ID.
 	KeyRef string   `cbor:"2,keyasint,omitempty"`
 	Nonce  []byte   `cbor:"3,keyasint,omitempty"`
 	Salt   [32]byte `cbor:"4,keyasint"`

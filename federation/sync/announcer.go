@@ -90,10 +90,13 @@ func (c *AnnouncerConfig) due(v state.View) (*connector.AnnounceInput, error) {
 		slices.SortFunc(nodes, func(a, b connector.Node) int { return strings.Compare(a.Name, b.Name) })
 	}
 	retire := own.Oldest != own.Newest && own.Unconfirmed(v) == 0
-	if !retire && slices.Equal(nodes, own.Nodes) && own.Current(v) {
+	extensions := connector.Extensions(v)
+	if !retire && slices.Equal(nodes, own.Nodes) && slices.Equal(extensions, own.Extensions) && own.Current(v) {
 		return nil, nil
 	}
+
 	own.Nodes = nodes
+	own.Extensions = extensions
 	if retire {
 		own.Oldest = own.Newest
 	}

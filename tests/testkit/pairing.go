@@ -134,6 +134,7 @@ func (s *Side) Announcement() (in connector.AnnounceInput) {
 	s.View(func(v *op.View) {
 		own := connector.OwnIdentity(v)
 		own.Nodes = []connector.Node{{Name: "n1", Endpoint: "n1.example:8423"}}
+		own.Extensions = connector.Extensions(v)
 		identity, err := s.Keys.Identity(v, own)
 		s.check(err)
 		in = connector.AnnounceInput{Previous: own.Sequence, Nodes: own.Nodes, Identity: identity}

@@ -43,6 +43,8 @@ type Terms struct {
 	AcceptorSends Direction `cbor:"1,keyasint" json:"acceptor_sends"`
 	InviterSends  Direction `cbor:"2,keyasint" json:"inviter_sends"`
 	LeaseSeconds  uint64    `cbor:"3,keyasint" json:"lease_seconds"`
+	// Files lets the files of objects travel with them, in both directions.
+	Files Flag `cbor:"4,keyasint,omitempty" json:"files,omitempty"`
 }
 
 // Direction defines what one side may send.
@@ -50,6 +52,8 @@ type Direction struct {
 	BytesPerMinute   uint64 `cbor:"1,keyasint" json:"bytes_per_minute"`
 	ObjectsPerMinute uint64 `cbor:"2,keyasint" json:"objects_per_minute"`
 	Types            []Type `cbor:"3,keyasint" json:"types"`
+	// Routing lets the receiver share the copies within its organization.
+	Routing Flag `cbor:"4,keyasint,omitempty" json:"routing,omitempty"`
 }
 
 // Type is an object type of the sender with its name at the receiver.
@@ -116,7 +120,8 @@ func (d *Direction) has(t Type) bool {
 func (d *Direction) intersect(other *Direction) Direction {
 	return Direction{
 		BytesPerMinute: min(d.BytesPerMinute, other.BytesPerMinute), ObjectsPerMinute: min(d.ObjectsPerMinute, other.ObjectsPerMinute),
-		Types: slices.DeleteFunc(append([]Type{}, d.Types...), func(t Type) bool { return !other.has(t) }),
+		Types:   slices.DeleteFunc(append([]Type{}, d.Types...), func(t Type) bool { return !other.has(t) }),
+		Routing: d.Routing && other.Routing,
 	}
 }
 
@@ -135,7 +140,7 @@ func (t *Terms) valid() bool {
 func (t *Terms) Intersect(other *Terms) Terms {
 	return Terms{
 		AcceptorSends: t.AcceptorSends.intersect(&other.AcceptorSends), InviterSends: t.InviterSends.intersect(&other.InviterSends),
-		LeaseSeconds: min(t.LeaseSeconds, other.LeaseSeconds),
+		LeaseSeconds: min(t.LeaseSeconds, other.LeaseSeconds), Files: t.Files && other.Files,
 	}
 }
 
@@ -144,10 +149,18 @@ func (t *Terms) Equal(other *Terms) bool { return t.Within(other) && other.Withi
 
 // Within reports whether other allows everything that t allows.
 func (t *Terms) Within(other *Terms) bool {
+	if t.Files && !other.Files {
+		return false
+	}
+
 	return t.AcceptorSends.within(&other.AcceptorSends) && t.InviterSends.within(&other.InviterSends) && t.LeaseSeconds <= other.LeaseSeconds
 }
 
 func (d *Direction) within(other *Direction) bool {
+	if d.Routing && !other.Routing {
+		return false
+	}
+
 	return d.BytesPerMinute <= other.BytesPerMinute && d.ObjectsPerMinute <= other.ObjectsPerMinute &&
 		!slices.ContainsFunc(d.Types, func(t Type) bool { return !other.has(t) })
 }

@@ -9,6 +9,7 @@ const (
 	CallHeartbeat = "heartbeat"
 	CallData      = "data"
 	CallCompare   = "compare"
+	CallChunk     = "chunk"
 )
 
 // MaxStatements is the number of statements in one control request.

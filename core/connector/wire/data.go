@@ -16,6 +16,12 @@ const (
 	MaxContent = 512 << 10
 )
 
+// MaxPointer is the number of characters in the pointer of an exception.
+const MaxPointer = 256
+
+// FileType is the type of an item that is a version of a file.
+const FileType = "weir.file"
+
 // The kinds of items.
 const (
 	KindObject   = "object"
@@ -38,6 +44,15 @@ const (
 	CodeDeniedByRule      = "denied-by-rule"
 	CodeContractViolation = "contract-violation"
 	CodeLoop              = "loop"
+	// CodePurged confirms a purge, or rejects an object whose copy was purged. CodePurging asks for the purge again.
+	CodePurged  = "purged"
+	CodePurging = "purging"
+	// CodeNew marks an applied object whose copy has no files yet.
+	CodeNew            = "new"
+	CodeParentMissing  = "parent-missing"
+	CodeBytesMissing   = "bytes-missing"
+	CodeDigestMismatch = "digest-mismatch"
+	CodeQuotaExceeded  = "quota-exceeded"
 )
 
 // Batch is the body of a batch statement.
@@ -52,10 +67,15 @@ type Item struct {
 	Kind       string `json:"kind"`
 	Number     uint64 `json:"number"`
 	ObjectID   string `json:"object_id"`
+	ParentID   Text   `json:"parent_id,omitempty"`
+	Purge      Flag   `json:"purge,omitempty"`
 	Redacted   bool   `json:"redacted,omitempty"`
 	Type       string `json:"type,omitempty"`
 	Version    uint64 `json:"version,omitempty"`
 }
+
+// IsFile reports whether the item is a version of a file.
+func (i *Item) IsFile() bool { return i.Kind == KindObject && i.Type == FileType }
 
 // IsObjectID reports whether a text has the form of an object ID. A partner's IDs need not be UUIDs.
 func IsObjectID(text string) bool {
@@ -92,11 +112,12 @@ type Receipt struct {
 	Last       uint64      `json:"last"`
 }
 
-// Exception is the outcome of an item that was neither applied nor withdrawn.
+// Exception is the outcome of an item that was neither applied nor withdrawn, or that has a code.
 type Exception struct {
 	Code    string `json:"code,omitempty" doc:"the reason"`
 	Number  uint64 `json:"number" doc:"the item"`
-	Outcome string `json:"outcome" doc:"unchanged, unsupported or rejected"`
+	Outcome string `json:"outcome" doc:"unchanged, unsupported or rejected; applied or withdrawn only with a code"`
+	Pointer Text   `json:"pointer,omitempty" doc:"for contract-violation, the JSON Pointer of the first violation"`
 }
 
 func (r *Receipt) valid() bool {
@@ -108,13 +129,21 @@ func (r *Receipt) valid() bool {
 
 // Outcome returns the outcome of an item of the receipt's batch, and its code.
 func (r *Receipt) Outcome(item *Item) (outcome, code string) {
+	e := r.About(item)
+	return e.Outcome, e.Code
+}
+
+// About returns the exception for an item of the receipt's batch, or one with the default outcome.
+func (r *Receipt) About(item *Item) Exception {
 	if i := slices.IndexFunc(r.Exceptions, func(e Exception) bool { return e.Number == item.Number }); i >= 0 {
-		return r.Exceptions[i].Outcome, r.Exceptions[i].Code
+		return r.Exceptions[i]
 	}
+
 	if item.Kind == KindWithdraw {
-		return Withdrawn, ""
+		return Exception{Number: item.Number, Outcome: Withdrawn}
 	}
-	return Applied, ""
+
+	return Exception{Number: item.Number, Outcome: Applied}
 }
 
 // DataRequest delivers a batch.
