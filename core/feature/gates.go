@@ -561,6 +561,9 @@ const (
 	// RollbackEffects keeps a rollback from deleting objects outside its plan, destroying content or widening public
 	// access, and lets it restore the grants that a command has ended. At earlier levels, it does none of these.
 	RollbackEffects Gate = 13
+	// Routing lets the admins of an incoming scope share its imports for reading, if the connector's terms allow it. At
+	// earlier levels, an import cannot be shared.
+	Routing Gate = 13
 	// RuleTargets keeps a rate limit rule from counting the command that creates and binds it. At earlier levels, a
 	// rule has no target until a later command binds it.
 	RuleTargets Gate = 13

@@ -89,6 +89,9 @@ type Header struct {
 	ModelKey string `cbor:"30,keyasint,omitempty" json:"model_key,omitempty"`
 	// Agents is the setting agents of an organization: AgentsPropose, AgentsRead, or empty.
 	Agents string `cbor:"31,keyasint,omitempty" json:"agents,omitempty"`
+	// Routing is set for an incoming scope while the terms of its connector let its admins share imports. It follows the
+	// terms, so rollbacks leave it as it is.
+	Routing bool `cbor:"32,keyasint,omitempty" json:"routing,omitempty"`
 }
 
 // Status returns the status that results from the flags.
