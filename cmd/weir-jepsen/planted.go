@@ -338,9 +338,9 @@ func forked(n uint64, newest [32]byte) [32]byte {
 	},
 	{
 		name: "wall-clock-lease", says: "each node judges the lease of imports by its own wall clock",
-		file: "core/access/connector.go",
+		file: "core/tenancy/lease.go",
 		edits: []edit{
-			{"scope.Hidden || scope.Leased && !r.Past && r.Time >=", "scope.Leased && !r.Past && state.Time(clock.Wall().UnixMicro()) >="},
+			{"!h.Hidden && (!h.Leased || past || at <", "(!h.Leased || past || state.Time(clock.Wall().UnixMicro()) <"},
 			{"import (\n", "import (\n\t\"github.com/weir-store/weir/cluster/clock\"\n"},
 		},
 		linkFault: "slow-clock",

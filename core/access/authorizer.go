@@ -89,6 +89,9 @@ func decide(v state.View, r op.Request) op.Decision {
 		if d.InEnvironment && state.OrZero(objects.Find(v, r.Target.ID)).IsDraft() {
 			d.Refusal = objects.IsDraftError()
 		}
+		if d.Imported != nil && asksToRoute(v, &r) {
+			refuseRouting(v, &d)
+		}
 	}
 	return d
 }

@@ -15,7 +15,7 @@ import (
 
 // A connector adds two sources of access, and both grant only the read level. Its principal reads the
 // objects in its outgoing scope, and the members of its incoming scope read its imports. That principal
-// has no other access, and imports have no other readers.
+// has no other access. Imports have other readers only by routing (routing.go).
 
 // connectorReasons returns the access of a connector's principal. It counts as a member of the
 // connector's organization.
@@ -89,17 +89,30 @@ func addReadReason(why []op.Reason, way op.Reason, cut string, explain bool) []o
 	return append(why, way)
 }
 
-// importReasons returns the reasons for access to an import.
-func importReasons(v state.View, r op.Request, h *objects.Header) []op.Reason {
+// importReasons returns the reasons for access to an import. enough is as for objectReasons.
+func importReasons(v state.View, r op.Request, h *objects.Header, enough func(why []op.Reason) bool) []op.Reason {
 	scope, ok := tenancy.IncomingOf(v, h.OwnerID)
 	if !ok {
 		return nil
 	}
+
+	why := memberReasons(v, r, h, scope)
+	if scope.Routing && r.Need > op.Read && asksToRoute(v, &r) {
+		grantRouting(why)
+	}
+
+	return addRoutedReasons(why, v, r, h, scope, enough)
+}
+
+// memberReasons returns the access to an import by the memberships in its incoming scope.
+func memberReasons(v state.View, r op.Request, h *objects.Header, scope *tenancy.Header) []op.Reason {
 	cut := orgCut(v, h.OrgID, r.Principal, r.Time)
 	if cut == "" && h.Lifecycle == objects.Tombstoned {
 		cut = cutTombstoned
 	}
+
 	subject := tenancy.SubjectOf(v, r.Principal)
+
 	return incomingReasons(v, r, scope, subject.Held(v, scope.ID), cut)
 }
 
@@ -116,7 +129,7 @@ func incomingReasons(v state.View, r op.Request, scope *tenancy.Header, held []t
 		if cut == "" {
 			cut = s.ineffectiveReason(&held[i], chain)
 		}
-		if cut == "" && (scope.Hidden || scope.Leased && !r.Past && r.Time >= tenancy.LeaseOf(v, scope.ID)) {
+		if cut == "" && !scope.HoldsLease(v, r.Time, r.Past) {
 			cut = cutLease
 		}
 		why = addReadReason(why, reasonBy(&held[i]), cut, r.Explain)
@@ -134,9 +147,7 @@ func importOf(v state.View, r *op.Request) *op.Imported {
 	if !ok || !h.IsImport() {
 		return nil
 	}
-	about := &op.Imported{ConnectorID: h.ConnectorID(), OriginID: h.Origin.ObjectID}
-	about.Partner = state.OrZero(identity.Find(v, h.OwnerID)).DisplayName
-	return about
+	return tenancy.DescribeImport(v, h)
 }
 
 // addOutgoing adds the only source of a connector's principal.

@@ -39,7 +39,12 @@ func fileReasons(v state.View, r op.Request, file *objects.Header, enough func(w
 }
 
 // neededLevel returns the level that a request needs. Deleting a file, and undoing one's own deletion of it, only change its parent.
+// No principal has the level owner on an import, so sharing one needs admin.
 func neededLevel(v state.View, r *op.Request) op.Level {
+	if r.Need == op.Own && asksToRoute(v, r) {
+		return op.Admin
+	}
+
 	if r.Need != op.Admin || r.Target.Entity != op.EntityObject {
 		return r.Need
 	}

@@ -59,16 +59,13 @@ func readBefore(v *op.View, h *objects.Header, revision uint64, at state.Time, o
 
 	inherited := stillInherited(v, r, h, then.Reasons)
 
-	var why []op.Reason
+	why := slices.DeleteFunc(then.Reasons, func(way op.Reason) bool {
+		return onlyInherited || way.Level == op.None || way.ThroughID != "" || !stillHeld(v, &way, h)
+	})
 	if h.IsImport() {
-		active := *h
-		active.Lifecycle = objects.Active
-		why = importReasons(v.Now, op.Request{Principal: p.ID, Time: v.Time}, &active)
-	} else {
-		why = slices.DeleteFunc(then.Reasons, func(way op.Reason) bool {
-			return onlyInherited || way.Level == op.None || way.ThroughID != "" || !stillHeld(v, &way, h)
-		})
+		why = stillImported(v, h, why)
 	}
+
 	why = append(applyCut(why, orgCut(v.Now, h.OrgID, p.ID, v.Time), false), inherited...)
 	for i := range why {
 		if why[i].Givers != (op.Givers{}) && acceptedReason(v, &why[i], object) { // accepted since
@@ -84,6 +81,23 @@ func readBefore(v *op.View, h *objects.Header, revision uint64, at state.Time, o
 		return allowedByAccepted(only.view, &d, r.Need, r.Target, true)
 	}
 	return d.Allowed
+}
+
+// stillImported returns the ways by which the caller would read an import if it were active and had its former shares.
+// former are the earlier ways whose memberships the caller still has.
+func stillImported(v *op.View, h *objects.Header, former []op.Reason) []op.Reason {
+	incoming, ok := tenancy.IncomingOf(v.Now, h.OwnerID)
+	if !ok {
+		return nil
+	}
+
+	routes := incoming.Routes(v.Now, v.Time, false)
+	routed := slices.DeleteFunc(former, func(way op.Reason) bool { return !routes || !isRouted(way) })
+
+	active := *h
+	active.Lifecycle = objects.Active
+
+	return append(memberReasons(v.Now, op.Request{Principal: v.Caller.ID, Time: v.Time}, &active, incoming), routed...)
 }
 
 // maxQuickShares is the number of shares that mayBeWithdrawn reads.

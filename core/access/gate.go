@@ -18,10 +18,12 @@ const (
 	classDeleted byte = 1 << iota
 	classOffered
 	classRuled
+	classImport
 )
 
-// ClassOf implements objects.Selector. A class has flags, the organization after its length, and the giver of an offered object. It changes
-// only with the header and with the key for which rules.BoundObject returns the object.
+// ClassOf implements objects.Selector. A class has flags, the organization after its length, and the giver of an
+// offered object or the owner of an import. It changes only with the header and with the key for which
+// rules.BoundObject returns the object.
 func (Authorizer) ClassOf(v state.View, h *objects.Header) search.Value {
 	var flags byte
 	if h.Lifecycle == objects.Tombstoned {
@@ -33,8 +35,16 @@ func (Authorizer) ClassOf(v state.View, h *objects.Header) search.Value {
 	if rules.HasBound(v, h.ID) {
 		flags |= classRuled
 	}
+
+	giver := h.OfferedBy
+	if h.IsImport() {
+		flags |= classImport
+		giver = h.OwnerID
+	}
+
 	class := binary.AppendUvarint(search.Value{flags}, uint64(len(h.OrgID)))
-	return append(append(class, h.OrgID...), h.OfferedBy...)
+
+	return append(append(class, h.OrgID...), giver...)
 }
 
 // parseClass returns the parts of a class.
@@ -65,6 +75,9 @@ type gate struct {
 	// overlaps is computed when a mask depends on it.
 	overlaps *overlaps
 	effects  tupleEffects
+	// lastImporter is the owner of the import that the gate has seen last, and routed the result of routes for it.
+	lastImporter urn.ID
+	routed       bool
 }
 
 // maskClass is all that the mask of an object without rules of its own depends on.
@@ -113,11 +126,30 @@ func (g *gate) passesOrgRules(from *grant) bool {
 	return g.judge.applyRules(&r, slices.Clone(g.waysIn(g.org, from.ways))).Allowed
 }
 
+// isUnrouted reports whether the class of a row is that of an import whose shares do not count.
+func (g *gate) isUnrouted(flags byte, owner []byte) bool {
+	if flags&classImport == 0 {
+		return false
+	}
+
+	if string(owner) != string(g.lastImporter) {
+		g.lastImporter = urn.ID(owner)
+		g.routed = g.routes(g.lastImporter)
+	}
+
+	return !g.routed
+}
+
+// isDormant reports whether the current source has an import only by a share that does not count.
+func (g *gate) isDormant(flags byte, owner []byte) bool {
+	return flags&classImport != 0 && !g.sources[g.source].Sealed && g.isUnrouted(flags, owner)
+}
+
 func (g *gate) Plain(source int, class search.Value) bool {
-	flags, org, _ := parseClass(class)
+	flags, org, giver := parseClass(class)
 	g.enter(source, org)
 	switch {
-	case !g.readable, g.needsObject(flags), !g.tuplesArePlain(class):
+	case !g.readable, g.isDormant(flags, giver), g.needsObject(flags), !g.tuplesArePlain(class):
 		return false
 	case !g.open:
 		return true
@@ -129,6 +161,10 @@ func (g *gate) Plain(source int, class search.Value) bool {
 
 // needsObject reports whether the class is not enough to decide for an object.
 func (g *gate) needsObject(flags byte) bool {
+	if flags&classImport != 0 && slices.ContainsFunc(g.grants[g.source].ways, isPublic) { // an import is never public
+		return true
+	}
+
 	return g.byWay || (flags&classRuled != 0 && g.hasRules()) || (flags&classOffered != 0 && g.query.Owned) ||
 		g.grants[g.source].needsObject(flags)
 }
@@ -139,7 +175,7 @@ func (g *gate) Admit(source int, row *search.Row) (search.Admission, *redaction.
 	owns, deleted := string(row.Owner()) == string(g.query.Principal), flags&classDeleted != 0
 	byTuples := g.admitByTuples(row)
 	switch {
-	case !g.open, g.query.Owned && !owns, byTuples == search.Skip:
+	case !g.open, g.query.Owned && !owns, byTuples == search.Skip, g.isDormant(flags, giver):
 		return search.Skip, nil
 	case source < g.owned && g.ignoresOwnership(flags, giver):
 		return search.Skip, nil
@@ -153,7 +189,7 @@ func (g *gate) Admit(source int, row *search.Row) (search.Admission, *redaction.
 
 	class := maskClass{source: source, org: g.org, owns: owns}
 	m := g.maskOf(class)
-	if m.mask != nil && !m.final {
+	if m.mask != nil && !m.final && !g.isUnrouted(flags, giver) { // without routing, an import has one source
 		if g.mayInherit(&g.grants[source]) {
 			return search.Single, nil
 		}
@@ -223,8 +259,8 @@ func (g *gate) computeMask(class maskClass) classMask {
 	if mask == nil {
 		return classMask{final: true}
 	}
-	// Objects in an environment and imports have one source. Every way has the rules that need no scope.
-	final := class.ways != 0 || from.home != "" || g.sources[class.source].Sealed || mask.Equal(g.affectingMask(h, nil))
+	// Objects in an environment have one source. Every way has the rules that need no scope.
+	final := class.ways != 0 || from.home != "" || mask.Equal(g.affectingMask(h, nil))
 	return classMask{g.shared(mask), final}
 }
 

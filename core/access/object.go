@@ -1,6 +1,7 @@
 package access
 
 import (
+	"iter"
 	"slices"
 
 	"github.com/weir-store/weir/core/objects"
@@ -43,7 +44,7 @@ func headerReasons(v state.View, r op.Request, h *objects.Header, enough func(wh
 		return homeReasons(v, r, h)
 	}
 	if h.IsImport() {
-		return importReasons(v, r, h)
+		return importReasons(v, r, h, enough)
 	}
 	cut := orgCut(v, h.OrgID, r.Principal, r.Time)
 	why := recoveryReasons(v, r, h)
@@ -88,6 +89,15 @@ func headerReasons(v state.View, r op.Request, h *objects.Header, enough func(wh
 		return append(applyCut(all, cut, r.Explain), inherited...)
 	}
 
+	return reasonsByShares(v, &subject, byGrants.withScopes(tenancy.SharedInto(v, h.ID)), withShares, enough)
+}
+
+// reasonsByShares returns the result of withShares for the memberships of a subject that reach some scopes. enough is
+// as for objectReasons.
+func reasonsByShares(
+	v state.View, subject *tenancy.Subject, scopes iter.Seq[urn.ID],
+	withShares func(held []tenancy.Holding) []op.Reason, enough func(why []op.Reason) bool,
+) []op.Reason {
 	var accepted []op.Reason
 	var accept func(held []tenancy.Holding) bool
 	if enough != nil {
@@ -98,10 +108,12 @@ func headerReasons(v state.View, r op.Request, h *objects.Header, enough func(wh
 			return accepted != nil
 		}
 	}
-	held, _ := subject.Reaching(v, byGrants.withScopes(tenancy.SharedInto(v, h.ID)), accept)
+
+	held, _ := subject.Reaching(v, scopes, accept)
 	if accepted != nil {
 		return accepted
 	}
+
 	return withShares(held)
 }
 

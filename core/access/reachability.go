@@ -21,6 +21,7 @@ const (
 	cutTombstoned = "tombstoned"
 	cutOwner      = "owner cannot share"
 	cutLease      = "lease ended"
+	cutRouting    = "routing not allowed"
 )
 
 // reachability contains all scopes that the memberships of a principal reach at a time, directly or

@@ -28,6 +28,8 @@ type reader struct {
 	types []string
 	// cuts contains the results of orgCut by organization.
 	cuts map[urn.ID]string
+	// routing has the results of routes.
+	routing map[urn.ID]bool
 	// redactions and affected are set for queries. redactions is nil if no rule hides anything.
 	redactions *rules.Redactions
 	affected   objects.Affected

@@ -26,9 +26,11 @@ type selection struct {
 	sources   []objects.Source
 	// owned is the number of sources, at the beginning, with the principal's own objects.
 	owned int
-	// reached is how the principal reaches scope, and importer is the owner of the imports in it.
+	// reached is how the principal reaches scope. For an incoming scope, importer is the owner of the imports in it,
+	// and imports are the ways to them.
 	reached  *reachedScope
 	importer urn.ID
+	imports  []op.Reason
 	// publicOrg is the organization of scope, if the principal has public access to it.
 	publicOrg urn.ID
 	// grants are the origins of the sources.
@@ -184,8 +186,10 @@ func (s *selection) addShared(all Readable) {
 	}
 	for _, scope := range all.incoming {
 		s.importer = scope.SourceID
-		if why := s.importReasons(scope); len(why) > 0 {
-			s.add(objects.OwnedPrefix(scope.SourceID, scope.ParentID), objects.Source{Tenant: scope.ParentID, Sealed: true}, why)
+		s.imports = s.importReasons(scope)
+		if len(s.imports) > 0 {
+			source := objects.Source{Tenant: scope.ParentID, Sealed: true}
+			s.add(objects.OwnedPrefix(scope.SourceID, scope.ParentID), source, s.imports)
 		}
 	}
 }
@@ -277,11 +281,19 @@ func (s *selection) Reads(h *objects.Header) bool {
 	}
 
 	r := s.request(op.Object(h.ID))
-	if s.scope == "" || s.judge == nil || s.judge.principal.IsConnector() && g.HomeID == "" || h.OwnerID == s.importer || h.HomeID != "" {
+	if s.scope == "" || s.judge == nil || (s.judge.principal.IsConnector() && g.HomeID == "") || h.HomeID != "" {
 		d := Authorizer{}.Decide(s.view, r)
 		s.noteOmitted(&d, h)
 		return d.Allowed
 	}
+
+	if h.OwnerID == s.importer { // its shares into other scopes do not count
+		d := s.judge.decide(&r, slices.Clone(s.imports))
+		s.noteOmitted(&d, h)
+
+		return d.Allowed && h.Lifecycle == objects.Active
+	}
+
 	r.Target.Type = h.Type
 	if s.readsAsMember(&r, h) || s.readsAsGranted(&r, h) {
 		return true
@@ -297,9 +309,10 @@ func (s *selection) hasHome(home urn.ID) bool {
 // readsAsMember reports whether a membership gives access to the share of an object into s.scope.
 func (s *selection) readsAsMember(r *op.Request, h *objects.Header) bool {
 	share, ok := tenancy.Projected(s.view, s.scope, h.ID)
-	if !ok || s.reached == nil {
+	if !ok || s.reached == nil || (h.IsImport() && !s.routes(h.OwnerID)) {
 		return false
 	}
+
 	for paths := range slices.Chunk(s.reached.paths, 1) { // one is enough, and each scope below can add one
 		one := reachedScope{s.reached.scope, paths}
 		if s.judge.decide(r, applyCut(one.addReasons(nil, h, share, false), s.orgCut(h.OrgID), false)).Allowed {

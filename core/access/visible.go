@@ -3,6 +3,7 @@ package access
 import (
 	"cmp"
 	"container/heap"
+	"slices"
 
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
@@ -224,6 +225,9 @@ func (w *objectIterator) nextObject(shares []reachedShare) op.Decision {
 	if !owned && w.Header() != nil {
 		for _, s := range shares {
 			why = s.reached.addReasons(why, w.header, s.shared, false)
+		}
+		if w.header.IsImport() && slices.ContainsFunc(why, isRouted) && !w.routes(w.header.OwnerID) {
+			why = slices.DeleteFunc(why, isRouted)
 		}
 		why = applyCut(why, w.orgCut(w.header.OrgID), false)
 		if !w.selects(w.header.OrgID) || w.query.Owned && !w.owns(w.header) {

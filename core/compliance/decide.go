@@ -189,7 +189,7 @@ func (q *referenceQuery) level() op.Level {
 	case q.denied(""):
 		return op.None
 	case p.IsConnector() || o.IsImport():
-		if o.Lifecycle == objects.Active && (q.sends() || member && q.receives()) {
+		if o.Lifecycle == objects.Active && (q.sends() || (member && (q.receives() || q.isRouted()))) {
 			return op.Read
 		}
 		return op.None
@@ -247,6 +247,18 @@ func (q *referenceQuery) sends() bool {
 func (q *referenceQuery) receives() bool {
 	scope, ok := tenancy.IncomingOf(q, q.object.OwnerID)
 	return ok && q.object.IsImport() && scope.Shares() && !scope.Hidden && len(q.roles(scope.ID)) > 0 && !q.denied(scope.ID)
+}
+
+// isRouted reports whether the object is an import with routing, and the principal reads a share of it.
+func (q *referenceQuery) isRouted() bool {
+	scope, ok := tenancy.IncomingOf(q, q.object.OwnerID)
+	if !ok || !q.object.IsImport() || q.principal.IsConnector() || !scope.Routing || !scope.Shares() || scope.Hidden {
+		return false
+	}
+
+	return state.Any(tenancy.Shares(q, q.object.ID).Each, func(p *tenancy.Projection) bool {
+		return p.Live() && q.projectionLevel(p) >= op.Read
+	})
 }
 
 // tupleLevel returns the level that the tuples between the principal and the object grant.

@@ -78,11 +78,31 @@ func checkIsolation(c *checkRun, row any) {
 		if x.Level < op.Read || x.Level > op.Admin {
 			c.violation(x.ID, "it grants the invalid level %s", x.Level)
 		}
+		checkRoutedShare(c, x)
 		if x.Live() && !x.Published && tenancy.PublicOf(c.v, x.ScopeID) != nil {
 			if o, ok := objects.Find(c.v, x.ObjectID); ok && o.ErasedAt == 0 {
 				c.violation(x.ID, "its scope is public, but it was made before that")
 			}
 		}
+	}
+}
+
+// checkRoutedShare checks that the share of an import is only for reading, and stays within its organization.
+func checkRoutedShare(c *checkRun, p *tenancy.Projection) {
+	h, ok := objects.Find(c.v, p.ObjectID)
+	if !ok || (!h.IsImport() && p.ConnectorID == "") {
+		return
+	}
+
+	scope := state.OrZero(tenancy.Find(c.v, p.ScopeID))
+	org, _ := tenancy.OrgOf(c.v, p.ScopeID)
+	switch {
+	case !h.IsImport() || p.ConnectorID != h.ConnectorID():
+		c.violation(p.ID, "it does not record correctly which connector has received its object")
+	case p.Level != op.Read:
+		c.violation(p.ID, "it grants the level %s on a copy from a partner", p.Level)
+	case !scope.AcceptsImports() || p.Published || org != h.OrgID:
+		c.violation(p.ID, "it shares a copy from a partner into a scope that cannot have one")
 	}
 }
 

@@ -76,13 +76,14 @@ func idsWhere(all []Object, matches func(urn.ID) bool) (ids []urn.ID) {
 	return ids
 }
 
-// shared returns an object that is shared into a scope. Objects of environments never are, since they must not leave the cluster.
+// shared returns an object that is shared into a scope. Objects of environments and imports never count, since they
+// must not leave the cluster.
 func shared(v state.View, scope, id urn.ID) (*objects.Header, bool) {
 	if p, ok := tenancy.Projected(v, scope, id); !ok || !p.Live() {
 		return nil, false
 	}
 	h, ok := objects.Find(v, id)
-	return h, ok && h.Lifecycle == objects.Active && h.HomeID == ""
+	return h, ok && h.Lifecycle == objects.Active && h.HomeID == "" && !h.IsImport()
 }
 
 // deployable returns a shared object that the caller can read.

@@ -49,7 +49,8 @@ func changesAccess(v *op.View, e *Event, scope urn.ID) bool {
 	case op.EntityPrincipal:
 		return !changesLogin(e.Entry) && isCallerOrGroup(v, e, e.TargetID) && countsInOrg(v, e)
 	case op.EntityScope:
-		return e.Type != "scope.created" && countsInOrg(v, e) && (changesPublicAccess(v, e, scope) || readBeforeOrAfter(v, e))
+		return e.Type != "scope.created" && countsInOrg(v, e) &&
+			(changesPublicAccess(v, e, scope) || readBeforeOrAfter(v, e) || changesRouting(v, e))
 	case op.EntityObject:
 		return (e.Entry.Action == owned.ActionTransfer && readBeforeOrAfter(v, e)) || suspendsGrant(v, e) ||
 			(isRollback(e) && changesUnseen(v, e, e.TargetID))
@@ -110,6 +111,25 @@ func isCallerOrGroup(v *op.View, e *Event, id urn.ID) bool {
 func readBeforeOrAfter(v *op.View, e *Event) bool {
 	before, after := around(v, e, func(past state.View) bool { return v.DecideAt(past, e.Time, "read", op.Read, e.target()).Allowed })
 	return before || after
+}
+
+// changesRouting reports whether an event about an incoming scope has made the shares of its imports count, or has
+// ended that, and one of them is into a scope that the caller reaches.
+func changesRouting(v *op.View, e *Event) bool {
+	for scope := range tenancy.ReroutedScopes(v.Now, e.TargetID, e.Entry.Action) {
+		if !access.ReachesScope(v.Now, v.Caller.ID, scope, v.Time) {
+			continue
+		}
+
+		before, after := around(v, e, func(past state.View) bool {
+			incoming, ok := tenancy.Find(past, e.TargetID)
+			return ok && incoming.Routes(past, e.Time, true)
+		})
+
+		return before != after
+	}
+
+	return false
 }
 
 // changesPublicAccess reports whether an event has made a scope public to the caller, or has ended that.

@@ -110,22 +110,27 @@ func InScope(v *op.View, e *Event, scope urn.ID) (shared bool) {
 		return false
 	case e.OrgID == scope:
 		return true
-	case e.Number > 0:
-		return importedInto(v, e, scope)
-	case grantedTo(v, e, scope) && seesGrant(v, e, scope):
+	case e.Number > 0 && importedInto(v, e, scope):
+		return true
+	case e.Number == 0 && grantedTo(v, e, scope) && seesGrant(v, e, scope):
 		return true
 	}
 
-	p, ok := tenancy.Projected(v.Now, scope, e.Shared())
+	object := e.Shared()
+	if e.Number > 0 && e.TargetType == objects.FileType { // the receipt of a connector names no parent
+		object = state.OrZero(objects.Find(v.Now, e.TargetID)).ParentID
+	}
+
+	p, ok := tenancy.Projected(v.Now, scope, object)
 	if !ok || v.Caller.ID != "" && !v.Caller.Holds(op.ReadAudit) && !seesProjection(v, p) {
 		return false
 	}
-	if p.Version == 1 && p.ProjectedAt != e.Time {
+	if p.Version == 1 && p.ProjectedAt != e.Time && p.ConnectorID == "" {
 		return p.ProjectedAt < e.Time
 	}
 	v.AtRevision(e.Revision, func(past state.View) {
-		p, ok = tenancy.Projected(past, scope, e.Shared())
-		shared = ok && p.Live()
+		p, ok = tenancy.Projected(past, scope, object)
+		shared = ok && p.Live() && (p.ConnectorID == "" || tenancy.RoutesImportsOf(past, p.ConnectorID, e.Time, true))
 	})
 	return shared
 }

@@ -146,7 +146,7 @@ var verbs = map[string][]string{
 	"uninstalled":     {integrations.ActionUninstall},
 	"unlocked":        {"unlock"},
 	"unregistered":    {"unregister"},
-	"updated":         {"update", "scope_modify", environments.ActionSuspend, environments.ActionResume, environments.ActionComplete, environments.ActionSnapshot, "rotate_secret", "connector_pair", secrets.ActionRotate, secrets.ActionTransfer, secrets.ActionDestroy, secrets.ActionPolicy, rotation.ActionStart},
+	"updated":         {"update", "scope_modify", tenancy.ActionRoutingAllowed, tenancy.ActionRoutingEnded, environments.ActionSuspend, environments.ActionResume, environments.ActionComplete, environments.ActionSnapshot, "rotate_secret", "connector_pair", secrets.ActionRotate, secrets.ActionTransfer, secrets.ActionDestroy, secrets.ActionPolicy, rotation.ActionStart},
 	"upgraded":        {integrations.ActionUpgrade},
 	"used":            {"share_use"},
 	"warning":         {billing.ActionWarn},

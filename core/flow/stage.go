@@ -107,7 +107,11 @@ func (s *ObjectStage) advance(tx *op.Tx, next *ObjectStage) {
 // participant returns an object if it takes part in the pipeline.
 func (p *Pipeline) participant(v state.View, id urn.ID) (*objects.Header, bool) {
 	h, ok := objects.Find(v, id)
-	return h, ok && h.Lifecycle == objects.Active && !h.IsFile() && !h.IsDraft() && (h.HomeID == p.ScopeID || isShared(v, p.ScopeID, id))
+	if !ok || h.Lifecycle != objects.Active || h.IsFile() || h.IsDraft() || h.IsImport() {
+		return h, false
+	}
+
+	return h, h.HomeID == p.ScopeID || isShared(v, p.ScopeID, id)
 }
 
 func isShared(v state.View, scope, object urn.ID) bool {

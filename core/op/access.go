@@ -218,6 +218,12 @@ type Imported struct {
 	ConnectorID, OriginID urn.ID
 }
 
+// Fault returns imported-object with a detail, and with the members that name the partner and the original.
+func (i *Imported) Fault(detail string) *fault.Fault {
+	return fault.New(fault.ImportedObject, "%s", detail).
+		With("partner", i.Partner).With("connector_id", string(i.ConnectorID)).With("origin_id", string(i.OriginID))
+}
+
 // CacheSize returns the approximate size for the row cache.
 func (d Decision) CacheSize() int { return 250 * len(d.Reasons) }
 
@@ -255,8 +261,8 @@ func (d *Decision) Fault(need Level) *fault.Fault {
 		return NotFound()
 	}
 	if i := d.Imported; i != nil {
-		return fault.New(fault.ImportedObject, "the object is a read-only copy from a partner, so it cannot be changed or shared; ask the partner to change the original").
-			With("partner", i.Partner).With("connector_id", string(i.ConnectorID)).With("origin_id", string(i.OriginID))
+		return i.Fault("the object is a read-only copy from a partner, so it cannot be changed or shared; " +
+			"ask the partner to change the original")
 	}
 	if d.Offered {
 		return fault.New(fault.PermissionDenied, "%s", onlyOffered)

@@ -96,6 +96,8 @@ func (p *Projection) DecodeRow(b []byte) bool {
 			p.Published = r.True()
 		case 14:
 			p.Moderated = r.True()
+		case 15:
+			p.ConnectorID = urn.ID(r.Text())
 		case 20:
 			p.ProjectedByActor = urn.ID(r.Text())
 		case 21:

@@ -333,8 +333,12 @@ func knownProjection(v state.View, p *Projection) op.EntityState {
 	return op.EntityState{ScopeID: p.ScopeID, ObjectID: p.ObjectID, Version: p.Version, Ended: !s.Live(), State: p, Content: p.content()}
 }
 
-func projectionRights(_ state.View, p *Projection) (see, revert []op.Right) {
+func projectionRights(v state.View, p *Projection) (see, revert []op.Right) {
 	owner := op.Right{Target: op.Object(p.ObjectID), Level: op.Own}
+	if p.ConnectorID != "" {
+		owner = op.Right{Target: op.Scope(state.OrZero(IncomingOf(v, p.ConnectorID)).ID), Level: op.Admin}
+	}
+
 	return []op.Right{{Target: op.Scope(p.ScopeID), Level: op.Write}, owner},
 		[]op.Right{{Target: op.Scope(p.ScopeID), Level: op.Own}, owner}
 }
@@ -380,6 +384,9 @@ func revertProjection(tx *op.Tx, p, was *Projection) error {
 		}
 		if f := checkSameOrg(tx, p.ScopeID, object); f != nil {
 			return f
+		}
+		if err := checkRouted(tx, scope, object, was.Level); err != nil {
+			return err
 		}
 		if f := checkPersonal(tx, p.ScopeID, object); f != nil {
 			return f

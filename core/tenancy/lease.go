@@ -37,6 +37,12 @@ func LeaseOf(v state.View, scope urn.ID) state.Time {
 	return state.OrZero(leases.Get(v, state.Key(key.ScopeLease, scope))).Until
 }
 
+// HoldsLease reports whether the lease of an incoming scope lasts at a time. For an earlier revision, past must be set,
+// and only Header.Hidden counts.
+func (h *Header) HoldsLease(v state.View, at state.Time, past bool) bool {
+	return !h.Hidden && (!h.Leased || past || at < LeaseOf(v, h.ID))
+}
+
 // SetHidden records that the lease of a scope was lost or regained.
 func SetHidden(tx *op.Tx, scope urn.ID, hidden bool) {
 	h, ok := Find(tx, scope)

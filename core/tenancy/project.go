@@ -13,7 +13,7 @@ import (
 // ProjectInput is the input of Project.
 type ProjectInput struct {
 	ID       urn.ID `json:"id" op:"path,id=scp|org" doc:"ID of the scope"`
-	ObjectID urn.ID `json:"object_id" op:"required,id=obj" doc:"ID of the object; you must be its owner"`
+	ObjectID urn.ID `json:"object_id" op:"required,id=obj" doc:"ID of the object; you must be its owner, or for a copy from a partner an admin of its incoming scope"`
 	Level    string `json:"level,omitempty" op:"enum=read|write|admin" doc:"highest level for the members of the scope; read if absent. Always admin if you share into a public scope without being a member"`
 }
 
@@ -22,7 +22,9 @@ type ProjectInput struct {
 var Project = op.NewCommand(Ops, op.Spec[ProjectInput, Projection]{
 	Name:    "project",
 	Summary: "Share an object into a scope.",
-	Doc:     "If the scope has public access with share, each user can share their own objects into it. Agents cannot share into a public scope.",
+	Doc: "If the scope has public access with share, each user can share their own objects into it. " +
+		"Agents cannot share into a public scope. If the terms of a connector have routing, the admins of its " +
+		"incoming scope can share its copies for reading, into scopes of their organization that are not public.",
 	Route:   "POST /v1/scopes/{id}/projections",
 	Status:  201,
 	Access:  op.May("projection", op.Write, func(in ProjectInput) op.Target { return op.Scope(in.ID) }).Delegable(),
@@ -65,6 +67,9 @@ func ProjectWith(tx *op.Tx, in ProjectInput, check ShareCheck) (Projection, erro
 		if err := level.UnmarshalText([]byte(in.Level)); err != nil {
 			return Projection{}, err
 		}
+	}
+	if err := checkRouted(tx, scope, object, level); err != nil {
+		return Projection{}, err
 	}
 	if level > op.Read && scope.Kind == KindEnvironment {
 		return Projection{}, fault.Invalid("/level", "must be read in an environment, so that a discard leaves nothing changed outside")
@@ -122,6 +127,9 @@ func share(tx *op.Tx, scope *Header, object *objects.Header, terms shareTerms) *
 		before = new(*p)
 	} else {
 		p = &Projection{ID: tx.NewID(urn.PrefixProjection), ScopeID: scope.ID, ObjectID: object.ID, ObjectType: object.Type, Outgoing: scope.IsOutgoing()}
+		if object.IsImport() {
+			p.ConnectorID = object.ConnectorID()
+		}
 	}
 	if !p.Live() {
 		p.setShared(tx)

@@ -34,6 +34,8 @@ type Projection struct {
 	// Published is set if the scope was public when the share was made.
 	Published bool `cbor:"13,keyasint,omitempty" json:"-"`
 	Moderated bool `cbor:"14,keyasint,omitempty" json:"moderated,omitempty" doc:"whether it was made by the public right to share; rules that belong to the object then do not restrict the members of the scope"`
+	// ConnectorID is set if the object is an import, and is the connector that has received it.
+	ConnectorID urn.ID `cbor:"15,keyasint,omitempty" json:"-"`
 	// Public is set in replies only.
 	Public *Public `cbor:"-" json:"public,omitempty" doc:"the public access of the scope, by which others than its members read the object; absent if it has none"`
 	// Warnings are set in the reply of Project only. The pointer keeps projections comparable.
@@ -93,7 +95,7 @@ var projections = state.NewTable(state.Spec[Projection]{
 		to(state.Key(key.Scope, p.ScopeID))
 		to(state.Key(key.Object, p.ObjectID))
 	},
-	Indexes: []*state.Index[Projection]{byObject, byProjection, byType, byOutgoing, byPublished},
+	Indexes: []*state.Index[Projection]{byObject, byProjection, byType, byOutgoing, byPublished, byRouted},
 })
 
 // byProjection finds a projection by ID.

@@ -2,6 +2,7 @@ package tenancy
 
 import (
 	"iter"
+	"slices"
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
@@ -44,7 +45,7 @@ var Projections = op.NewQuery(Ops, op.Spec[ProjectionsInput, op.Page[Projection]
 		Find:   func(object urn.ID) (*Projection, bool) { return projections.Get(v, projections.Key(in.ID, object)) },
 		Object: func(p *Projection) urn.ID { return p.ObjectID },
 		Show: func(p *Projection) (Projection, bool) {
-			s := p.shown(v, scope)
+			s := p.shownToReaders(v, scope)
 			return s, (s.Live() || (in.ActiveOnly != nil && !*in.ActiveOnly)) && !hiddenByRule(v, p.ObjectID)
 		},
 	})
@@ -65,11 +66,12 @@ func hiddenByRule(v *op.View, object urn.ID) bool {
 type OfObjectInput struct {
 	ObjectID   urn.ID `json:"object_id" op:"path,id=obj" doc:"ID of the object"`
 	ActiveOnly *bool  `json:"active_only,omitempty" op:"query" doc:"false includes revoked shares; true if absent"`
-	Mine       bool   `json:"mine,omitempty" op:"query" doc:"only the scopes whose shares you can list; without it, you must own the object"`
+	Mine       bool   `json:"mine,omitempty" op:"query" doc:"only the scopes whose shares you can list; without it, you must own the object, or administer the incoming scope of a copy"`
 	op.Paging
 }
 
-// OfObject returns the scopes that an object is shared into: all to its owner, and their own to its readers.
+// OfObject returns the scopes that an object is shared into: all to its owner, and their own to its readers. The
+// admins of an incoming scope see all shares of its imports, also those that give no access at present.
 var OfObject = op.NewQuery(Ops, op.Spec[OfObjectInput, op.Page[Projection]]{
 	Name:    "of_object",
 	Schema:  2,
@@ -86,7 +88,13 @@ var OfObject = op.NewQuery(Ops, op.Spec[OfObjectInput, op.Page[Projection]]{
 	}
 
 	h, ok := objects.Find(v.Now, in.ObjectID)
-	if !ok || (h.OwnerID != v.Caller.ID && !in.Mine) {
+	seesAll := ok && (h.OwnerID == v.Caller.ID || administersImport(v, "list", h.ID))
+	switch {
+	case ok && (seesAll || in.Mine):
+	case ok && h.IsImport():
+		const detail = "only the admins of the incoming scope can see all shares of a copy; use mine for your scopes"
+		return op.Page[Projection]{}, fault.New(fault.PermissionDenied, detail)
+	default:
 		return op.Page[Projection]{}, fault.New(fault.PermissionDenied, "only the owner of the object can see this")
 	}
 
@@ -97,12 +105,20 @@ var OfObject = op.NewQuery(Ops, op.Spec[OfObjectInput, op.Page[Projection]]{
 		}
 		scope, _ := Find(v, p.ScopeID)
 		s := p.shown(v, scope)
+		if in.Mine {
+			s = p.shownToReaders(v, scope)
+		}
+
 		return s, s.Live() || (in.ActiveOnly != nil && !*in.ActiveOnly)
 	}
 
 	cursor := func(p *Projection) op.Cursor { return op.Cursor(p.ScopeID) }
 	page := op.PageBy(byObject.Scan(v, r), in.Paging, show, cursor)
 	page.Warning = grantedWarning(v, h)
+	if slices.ContainsFunc(page.Items, func(p Projection) bool { return p.Live() && p.isDormant(v) }) {
+		page.Warning = "these shares give no access at present, because the terms of the connector lack routing; " +
+			"they count again if the partner allows it, unless you end them"
+	}
 
 	return page, nil
 })
@@ -130,7 +146,8 @@ var IsProjected = op.NewQuery(Ops, op.Spec[ShareInput, Share]{
 	Example: ShareInput{ID: sample.Scope, ObjectID: sample.Object},
 	Result:  Share{IsProjected: true, Projection: &exampleProjection},
 }, func(v *op.View, in ShareInput) (Share, error) {
-	if v.RequireLevel("read", op.Own, op.Object(in.ObjectID)) != nil {
+	administers := administersImport(v, "read", in.ObjectID)
+	if !administers && v.RequireLevel("read", op.Own, op.Object(in.ObjectID)) != nil {
 		if hiddenByRule(v, in.ObjectID) {
 			return Share{}, nil
 		}
@@ -149,7 +166,7 @@ var IsProjected = op.NewQuery(Ops, op.Spec[ShareInput, Share]{
 	if !ok {
 		return Share{}, nil
 	}
-	if s := p.shown(v, scope); s.Live() {
+	if s := p.shown(v, scope); s.Live() && (administers || !p.isDormant(v)) {
 		return Share{IsProjected: true, Projection: &s}, nil
 	}
 	return Share{}, nil
@@ -164,5 +181,15 @@ func (p *Projection) shown(v state.View, scope *Header) Projection {
 	if s.Live() {
 		s.Public = scope.Public()
 	}
+	return s
+}
+
+// shownToReaders is shown for the members of the scope, to which a dormant share of an import appears as revoked.
+func (p *Projection) shownToReaders(v *op.View, scope *Header) Projection {
+	s := p.shown(v, scope)
+	if s.Live() && p.isDormant(v) {
+		s.Status = StatusRevoked
+	}
+
 	return s
 }

@@ -16,8 +16,8 @@ type UnprojectInput struct {
 }
 
 // Unproject ends the share of an object into a scope. The object's owner can call it, even if
-// they are not a member of the scope anymore, and so can administrators of the scope. If the
-// object is not shared, nothing changes.
+// they are not a member of the scope anymore, and so can administrators of the scope. For an import,
+// the admins of its incoming scope take the place of the owner. If the object is not shared, nothing changes.
 var Unproject = op.NewCommand(Ops, op.Spec[UnprojectInput, op.Nothing]{
 	Name:    "unproject",
 	Summary: "End the share of an object into a scope; effective immediately on all nodes.",
@@ -86,5 +86,9 @@ func UnprojectAll(tx *op.Tx, object, except urn.ID, limit int) (done bool) {
 
 // checkSharer returns an error unless the caller may end the shares of an object in any scope.
 func checkSharer(tx *op.Tx, object urn.ID) error {
+	if administersImport(tx.View(), "revoke", object) {
+		return tx.CheckRules("revoke", op.Object(object))
+	}
+
 	return tx.RequireLevel("revoke", op.Own, op.Object(object))
 }

@@ -47,6 +47,8 @@ type Cache struct {
 	// purged has the objects whose rows must be removed. purging reports that a goroutine does so.
 	purged  []search.ID
 	purging bool
+	// importKeyChanges counts the writes of the content keys of connectors.
+	importKeyChanges uint64
 }
 
 // Stats describe a cache.

@@ -206,6 +206,22 @@ func TestContentOfADestroyedKeyLeavesTheCache(t *testing.T) {
 	s.wantCount(ann, input{"filter": "data.text IS NULL"}, 1)
 }
 
+func TestRoutedContentOfADestroyedKeyLeavesTheCache(t *testing.T) {
+	t.Parallel()
+	s := newStore(t, 1)
+	org := s.must(ann, "org.create", input{}).Org.ID
+	importer := s.script.NewImporter(org, ann)
+	importer.Lease(time.Hour)
+	importer.Route(true)
+	s.must(ann, "scope.project", input{"id": org, "object_id": importer.Receive("", "invoice", 1, `{"text":"word"}`)})
+	s.wantCount(ann, input{"search": "word", "scope_id": org}, 1)
+
+	s.script.Change(func(tx *op.Tx) { objects.DestroyContentKey(tx, string(importer.ID)) })
+	if got := s.Search.Stats().Bytes; got != 0 {
+		t.Errorf("the cache has %d bytes after the key was destroyed, want 0", got)
+	}
+}
+
 func TestPagesEndAfterOneMebibyte(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -66,7 +66,7 @@ func (c *Cache) route(w *storage.Write, revision uint64) {
 	case key.Object.ID:
 		id := search.ID(w.Key[tail:])
 		c.changed(id, revision)
-		if c.isImport(id) && objects.IsErasedIn(w.Value) { // it has no key of its own
+		if c.mayBeImport(id) && objects.IsErasedIn(w.Value) { // it has no key of its own
 			c.purge(id)
 		}
 	case key.RuleRoster.ID:
@@ -83,8 +83,10 @@ func (c *Cache) route(w *storage.Write, revision uint64) {
 			}
 			return
 		}
+
+		c.importKeyChanges++
 		for _, s := range c.shards {
-			if s.source.Sealed {
+			if s.mayHaveImports() {
 				c.drop(s)
 			}
 		}
@@ -102,11 +104,38 @@ func (c *Cache) move(s *shard, id search.ID, joins bool, revision uint64) {
 	c.enqueue(s, search.Change{ID: id, Revision: revision, Joins: joins, Leaves: !joins})
 }
 
-func (c *Cache) isImport(id search.ID) bool {
+// mayBeImport reports whether an object is in a shard with imports.
+func (c *Cache) mayBeImport(id search.ID) bool {
 	for s := range c.holders.of(id) {
-		return s.source.Sealed
+		if s.mayHaveImports() {
+			return true
+		}
 	}
+
 	return false
+}
+
+// mayHaveImports reports whether the shard can have the opened content of an import. The caller holds Cache.mu.
+func (s *shard) mayHaveImports() bool { return s.source.Sealed || s.hasImports }
+
+// countImportKeyChanges returns the argument for a later call of noteImports.
+func (c *Cache) countImportKeyChanges() uint64 {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	return c.importKeyChanges
+}
+
+// noteImports records that a load has read an import into a shard. It drops the shard if the key of a connector has
+// changed during that load, when route could not know about the import yet.
+func (c *Cache) noteImports(s *shard, keyChanges uint64) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	s.hasImports = true
+	if c.importKeyChanges != keyChanges && !s.dropped {
+		c.drop(s)
+	}
 }
 
 func (c *Cache) changed(id search.ID, revision uint64) {

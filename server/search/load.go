@@ -145,6 +145,7 @@ func (l *load) fill(s *shard, t *search.Table, revision uint64, needs *search.Ne
 		l.trim()
 	}
 
+	keyChanges := l.cache.countImportKeyChanges()
 	r := l.newReader(&s.source, revision)
 	defer r.close()
 	how := search.Filling{Read: r.read, Spare: !l.lean, Spend: l.spend}
@@ -155,6 +156,11 @@ func (l *load) fill(s *shard, t *search.Table, revision uint64, needs *search.Ne
 	if u == nil {
 		return t
 	}
+
+	if r.hasImports {
+		l.cache.noteImports(s, keyChanges)
+	}
+
 	s.mu.Lock()
 	s.table, s.spare = s.table.With(u), s.spare || !l.lean
 	if s.loading > 0 || u.Rereads {

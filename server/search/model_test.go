@@ -55,6 +55,7 @@ func newHistory(t *testing.T, seed uint64) *history {
 	h.must(user(0), "org.add_member", input{"id": h.org, "usr_id": user(1), "role": "editor"})
 	h.importer = h.script.NewImporter(h.org, user(0))
 	h.importer.Lease(time.Hour)
+	h.importer.Route(true)
 	h.scopes = []urn.ID{h.org, h.importer.Incoming, h.importer.Outgoing}
 	for _, parent := range []urn.ID{h.org, ""} {
 		h.scopes = append(h.scopes, h.must(user(0), "scope.create", withoutEmpty(input{"name": "s", "parent_id": parent})).ID)
@@ -152,6 +153,13 @@ func (h *history) change() {
 			if h.r.IntN(4) == 0 {
 				h.importer.Withdraw(pick(h.r, h.imports...))
 			}
+
+			in := input{"id": pick(h.r, h.org, h.scopes[3], scope), "object_id": pick(h.r, h.imports...)}
+			grant(user(0), "scope.project", in, "scope.unproject", in)
+		},
+		func() {
+			h.importer.Route(h.r.IntN(3) > 0)
+			h.importer.Hide(h.r.IntN(5) == 0)
 		},
 	)()
 	h.revisions = append(h.revisions, h.Engine.Published())

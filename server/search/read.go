@@ -33,6 +33,8 @@ type reader struct {
 	current  object
 	document search.Document
 	property func(name string) search.Value
+	// hasImports reports that read has returned an import.
+	hasImports bool
 }
 
 func (l *load) newReader(source *objects.Source, revision uint64) *reader {
@@ -76,6 +78,7 @@ func (r *reader) read(id search.ID) *search.Document {
 	} else {
 		r.current = r.fetch(id)
 	}
+	r.hasImports = r.hasImports || r.current.header.IsImport()
 	r.document = search.Document{Property: r.property, Data: r.current.data}
 	return &r.document
 }

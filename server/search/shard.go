@@ -33,6 +33,8 @@ type shard struct {
 	bytes   int64
 	rows    int
 	dropped bool
+	// hasImports reports that a load has read an import, which can be shared into any scope.
+	hasImports bool
 
 	mu    sync.Mutex // guards what follows; it is taken before Cache.mu, and never held while objects are read
 	table *search.Table

@@ -133,6 +133,7 @@ var (
 	ProjectionType         = Declare(Space{ID: 0x4A, Layer: "tenancy", Name: "projection_type"})
 	ProjectionOutgoing     = Declare(Space{ID: 0xE069, Layer: "tenancy", Name: "projection_outgoing"})
 	ProjectionPublished    = Declare(Space{ID: 0xE3C7, Layer: "tenancy", Name: "projection_published", Hot: true})
+	ProjectionRouted       = Declare(Space{ID: 0xE06C, Layer: "tenancy", Name: "projection_routed"})
 	ScopeIncoming          = Declare(Space{ID: 0xE06B, Layer: "tenancy", Name: "scope_incoming"})
 	ScopeLease             = Declare(Space{ID: 0xE06A, Layer: "tenancy", Name: "scope_lease", Volatile: true, Hot: true})
 	MembershipTuple        = Declare(Space{ID: 0x4B, Layer: "tenancy", Name: "membership_tuple", Hot: true})

@@ -106,6 +106,11 @@ func (c *Importer) Hide(hidden bool) {
 	c.Change(func(tx *op.Tx) { tenancy.SetHidden(tx, c.Incoming, hidden) })
 }
 
+// Route records whether the terms allow routing.
+func (c *Importer) Route(allowed bool) {
+	c.Change(func(tx *op.Tx) { tenancy.SetRouting(tx, c.Incoming, allowed) })
+}
+
 // Set suspends, resumes or revokes the connector.
 func (c *Importer) Set(suspended, revoked bool) {
 	c.Change(func(tx *op.Tx) {

@@ -105,6 +105,8 @@ func scopesOf(v state.View, e *events.Event) []urn.ID {
 			if incoming, ok := tenancy.IncomingOf(v, h.OwnerID); ok {
 				scopes = append(scopes, incoming.ID)
 			}
+
+			scopes = slices.AppendSeq(scopes, tenancy.SharedInto(v, cmp.Or(h.ParentID, h.ID)))
 		}
 	}
 	return scopes

@@ -185,6 +185,10 @@ func (d *dependencies) share(p *tenancy.Projection, reached map[urn.ID][]*tenanc
 	}
 
 	for _, m := range reached[p.ScopeID] {
+		if p.ConnectorID != "" { // the incoming scope has the terms and the lease
+			d.add(state.OrZero(tenancy.IncomingOf(d.view, p.ConnectorID)).ID)
+		}
+
 		d.add(p.ID, m.ID)
 		d.rules(rules.TargetScope, string(p.ScopeID))
 		d.membership(m)

@@ -81,6 +81,8 @@ var changes = []string{
 	`rollback.create {"entry_id":"$entry"}`,
 	`rollback.create {"entry_id":"$entry"}`,
 	`wait {}`,
+	`connector:route`,
+	`connector:unroute`,
 	`connector:hide`,
 	`connector:show`,
 	`connector:suspend`,
@@ -156,6 +158,8 @@ func (w *reviewWorld) connect(script *testkit.Script) {
 	w.change(fmt.Sprintf(`scope.project {"id":%q,"object_id":"$object"}`, c.Outgoing))
 	w.change(fmt.Sprintf(`scope.add_member {"id":%q,"principal_id":"$group","role":"guest"}`, c.Incoming))
 	w.connector, w.imported = c, c.Receive("", "note", 1, `{}`)
+	c.Route(true)
+	w.change(fmt.Sprintf(`scope.project {"id":%q,"object_id":%q}`, c.OrgID, w.imported))
 	w.known["connector"], w.known["service"] = []string{string(c.ID)}, []string{string(c.PrincipalID)}
 	w.known["scope"] = append(w.known["scope"], string(c.Outgoing), string(c.Incoming))
 	w.known["object"] = append(w.known["object"], string(w.imported))
@@ -169,6 +173,11 @@ func (w *reviewWorld) changeConnector(name string) {
 	}
 	w.done = append(w.done, name)
 	switch name {
+	case "route":
+		c.Route(true)
+		w.change(fmt.Sprintf(`scope.project {"id":"$scope","object_id":%q}`, w.imported))
+	case "unroute":
+		c.Route(false)
 	case "hide", "show":
 		c.Hide(name == "hide")
 	case "suspend", "resume":

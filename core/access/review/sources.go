@@ -249,20 +249,16 @@ func (s *sources) shares(p path) bool {
 	return more
 }
 
-// eachShare calls fn with the projections of an object after a scope, until it returns false. For an
-// import, it calls fn with a projection into the incoming scope that has no ID. The home of an object counts as
-// its first projection. home is the one that it had before a promotion, or empty.
+// eachShare calls fn with the projections of an object after a scope, until it returns false. The home of an object and
+// the incoming scope of an import count as its first projection, which has no ID. home is the one that it had before a
+// promotion, or empty.
 func eachShare(v state.View, object, home, after urn.ID, fn func(p *tenancy.Projection) bool) {
-	h, ok := objects.Find(v, object)
-	if ok && h.IsImport() {
-		if scope, ok := tenancy.IncomingOf(v, h.OwnerID); ok && after == "" {
-			fn(&tenancy.Projection{ScopeID: scope.ID, ObjectID: object, Status: tenancy.StatusActive})
-		}
-		return
-	}
-	if ok {
+	if h, ok := objects.Find(v, object); ok && h.IsImport() {
+		home = state.OrZero(tenancy.IncomingOf(v, h.OwnerID)).ID
+	} else if ok {
 		home = cmp.Or(h.HomeID, home)
 	}
+
 	if home != "" && after == "" {
 		first := tenancy.Projection{ScopeID: home, ObjectID: object, Status: tenancy.StatusActive}
 		if p, ok := tenancy.Projected(v, home, object); ok { // it was shared there after a promotion

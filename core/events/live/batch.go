@@ -132,6 +132,9 @@ func (b *Batch) describe(c *change) {
 	case op.EntityScope:
 		c.addScope(c.TargetID)
 		c.unversioned = state.OrZero(tenancy.Find(v, c.TargetID)).IsIncoming() // by its lease and its key
+		for scope := range tenancy.ReroutedScopes(v, c.TargetID, entry.Action) {
+			c.addScope(scope)
+		}
 	case rules.Entity, rules.EntityBinding:
 		b.describeRule(c)
 	case contract.Entity, grants.EntityBuild:
