@@ -73,6 +73,7 @@ type Wiring struct {
 	Unique        unique.Wiring
 	Consent       consent.Wiring
 	Access        access.Wiring
+	Connector     connector.Wiring
 	Identity      identity.Wiring
 	Tenancy       tenancy.Wiring
 	APIKey        apikey.Wiring
@@ -103,7 +104,8 @@ func NewWiring() Wiring {
 		Contract:   contractCallbacks(),
 		Unique:     unique.Wiring{Findings: guards.OfUnique},
 		Consent:    consent.Wiring{Accepted: access.Accepted, Joined: tenancy.Joined},
-		Access:     access.Wiring{ReadsAreStrict: reads.AreStrict},
+		Access:     access.Wiring{ReadsAreStrict: reads.AreStrict, SendsFiles: connector.SendsFiles},
+		Connector:  connector.Wiring{DestroyImports: exchange.DestroyImports},
 		Identity:   identity.Wiring{Orgs: org.Organizations{}},
 		Tenancy: tenancy.Wiring{
 			FailsLoginPolicy:   oidc.FailsLoginPolicy,
@@ -150,7 +152,8 @@ func objectCallbacks() objects.Wiring {
 		BeforeSeal:      checks.BeforeSeal,
 		BeforeStore:     checks.BeforeStore,
 		AfterStore:      checks.AfterStore,
-		Deleted:         []func(*op.Tx, urn.ID){tenancy.Withdraw, unique.Release},
+		Deleted:         []func(*op.Tx, urn.ID){tenancy.Withdraw, unique.Release, exchange.WithdrawFile},
+		Purged:          exchange.NotePurge,
 		Moving:          []func(tx *op.Tx, h, was *objects.Header) error{unique.ReleaseMoved, flow.RevertMove},
 		HasReadPolicies: reads.HasPolicies,
 		ListsAreStrict:  reads.ListsAreStrict,
@@ -172,6 +175,7 @@ func objectCallbacks() objects.Wiring {
 		OrgOfKey:        connector.OrgOfKey,
 
 		CheckDestination: tenancy.CheckDestination,
+		IsRedactedImport: exchange.IsRedacted,
 	}
 }
 

@@ -64,6 +64,7 @@ func (l *leaderTasks) tasks(store *gateway.Gateway, catalog *op.Catalog, plugins
 		references.Task(store),
 		cascade.Task(store),
 		sealing.Task(store),
+		sealing.ImportsTask(store),
 		worker.Recount(store),
 		retention.Task(store),
 		retention.Sweeper(store),

@@ -25,14 +25,22 @@ func connectorReasons(v state.View, r op.Request) []op.Reason {
 		return nil
 	}
 	h, ok := objects.Find(v, r.Target.ID)
+	if !ok || (h.IsFile() && !state.Wired[Wiring](v).SendsFiles(v, scope.ConnectorID())) {
+		return nil
+	}
+
+	shared := h.Granting(v)
+	p, ok := tenancy.Projected(v, scope.ID, shared.ID)
 	if !ok {
 		return nil
 	}
-	p, ok := tenancy.Projected(v, scope.ID, h.ID)
-	if !ok {
-		return nil
+
+	cut := cmp.Or(outgoingCut(v, scope), ownerCut(v, shared, p, r.Time))
+	if cut == "" && h.IsFile() && h.Lifecycle == objects.Tombstoned {
+		cut = cutTombstoned
 	}
-	return addOutgoingReason(nil, cmp.Or(outgoingCut(v, scope), ownerCut(v, h, p, r.Time)), h, p, r.Explain)
+
+	return addOutgoingReason(nil, cut, shared, p, r.Explain)
 }
 
 // OwnerCannotShare reports whether a personal object is in an outgoing scope into which its owner may not share. The connector

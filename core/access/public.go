@@ -15,6 +15,8 @@ import (
 type Wiring struct {
 	// ReadsAreStrict reports whether the audit trail must have each read through a scope of objects with these types.
 	ReadsAreStrict func(v state.View, scope urn.ID, types ...string) bool
+	// SendsFiles reports whether the terms of a connector include files.
+	SendsFiles func(v state.View, connector urn.ID) bool
 }
 
 // findPrincipal is identity.Find that also knows op.Visitor and op.AnyUser, which are active users without any grant.

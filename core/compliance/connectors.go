@@ -67,6 +67,8 @@ func checkImport(c *checkRun, x *exchange.Import) {
 	switch h, ok := objects.Find(c.v, x.ObjectID); {
 	case !ok || !h.IsImport() || h.ConnectorID() != x.ConnectorID || h.Origin.ObjectID != x.OriginID:
 		c.violation(x.ObjectID, "it is not the copy of %s that %s has received", x.OriginID, x.ConnectorID)
+	case h.IsFile() && h.ErasedAt != 0:
+		// The files of a purged copy keep their lifecycle and their rows.
 	case h.Lifecycle == objects.Tombstoned && h.ErasedAt != 0 && state.IsFinal(c.v.Now, h.OrgID):
 		// The erasure of an organization also deletes the copies that the partner has not withdrawn.
 	case x.Withdrawn != (h.Lifecycle == objects.Tombstoned):

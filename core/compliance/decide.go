@@ -7,6 +7,7 @@ import (
 
 	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/connector"
 	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects"
@@ -159,9 +160,10 @@ func referenceLevelIn(v *op.View, principal urn.ID, o *objects.Header, at state.
 	q := referenceQuery{v, p, tenancy.SubjectOf(v, principal), o, at, false, "", pairs, branch, nil}
 	if o.IsFile() {
 		parent, ok := objects.Find(v, o.ParentID)
-		if !ok || parent.Lifecycle != objects.Active || p.IsConnector() {
+		if !ok || parent.Lifecycle != objects.Active || (p.IsConnector() && !connector.SendsFiles(v, p.ConnectorID)) {
 			return op.None
 		}
+
 		parent.Lifecycle = o.Lifecycle
 		q.file = o.ID
 		q.object = parent

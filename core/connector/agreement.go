@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
 )
@@ -99,6 +100,8 @@ func (c *Row) keep(tx *op.Tx, a *Agreement) {
 // compareTerms starts the comparison after a change of the terms, or the first epoch. sent has the earlier terms.
 func compareTerms(tx *op.Tx, c *Row, sent Terms) {
 	now := c.Terms(tx)
+	tenancy.SetRouting(tx, c.IncomingScopeID, bool(now.Receive.Routing))
+
 	isDropped := func(t wire.Type) bool {
 		_, kept := now.Send.Find(t.Type)
 		return !kept
@@ -235,4 +238,11 @@ func (c *Row) EverSent(v state.View, typ string, withFiles bool) bool {
 	}
 
 	return false
+}
+
+// SendsFiles reports whether the terms of a connector include files.
+func SendsFiles(v state.View, id urn.ID) bool {
+	c, ok := Find(v, id)
+
+	return ok && c.Terms(v).Files
 }

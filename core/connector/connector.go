@@ -113,7 +113,7 @@ type End struct {
 
 // Purged reports which sides have destroyed their copies.
 type Purged struct {
-	Local  bool `cbor:"1,keyasint,omitempty" json:"local" doc:"whether this cluster has destroyed the key of the imports"`
+	Local  bool `cbor:"1,keyasint,omitempty" json:"local" doc:"whether this cluster has destroyed the keys of the imports"`
 	Remote bool `cbor:"2,keyasint,omitempty" json:"remote" doc:"whether the partner has confirmed the same in a statement"`
 }
 

@@ -4,7 +4,6 @@ import (
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/feature"
-	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
@@ -45,6 +44,10 @@ var Detach = op.NewCommand(Ops, op.Spec[op.Nothing, Detached]{
 	}
 	batch := state.Take(notClosed.Under(tx), detachBatch)
 	for _, c := range batch {
+		if !c.End.Purged.Local && !c.destroyImports(tx) {
+			return Detached{More: true}, nil
+		}
+
 		action := "update"
 		switch {
 		case c.Ended():
@@ -55,9 +58,7 @@ var Detach = op.NewCommand(Ops, op.Spec[op.Nothing, Detached]{
 			action = "revoke"
 			c.end(tx, Revoked, Local, ReasonCopied)
 		}
-		if !c.End.Purged.Local {
-			objects.DestroyContentKey(tx, c.KeyRef)
-		}
+
 		c.End.Purged.Local, c.End.Closed = true, true
 		c.save(tx, action, fault.Member{Name: "reason", Value: ReasonCopied})
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/weir-store/weir/core/connector/wire"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
@@ -107,7 +108,9 @@ func localSide(v *op.View, keys Keys, orgID urn.ID) (*local, error) {
 func newKey(env op.Env) (op.Sealed, error) { return env.Seal(hex.EncodeToString(env.Random(32))) }
 
 // drawsKey is Spec.NeedsBasis for objects.PutImportKey.
-func drawsKey(v *op.View, _ any) bool { return objects.SealingOf(v).On }
+func drawsKey(v *op.View, _ any) bool {
+	return objects.SealingOf(v).On && !feature.PartnerRecords.Enabled(v)
+}
 
 // OrgOfKey returns the organization whose imports a key seals. A connector is closed only after its key is destroyed.
 func OrgOfKey(v state.View, ref string) urn.ID {
@@ -145,7 +148,11 @@ func create(tx *op.Tx, c *Row, p *Prepared, a *wire.Agreement) *fault.Fault {
 	if f != nil {
 		return f
 	}
-	objects.PutImportKey(tx, c.KeyRef, c.OrgID, p.Key)
+
+	if !feature.PartnerRecords.Enabled(tx) {
+		objects.PutImportKey(tx, c.KeyRef, c.OrgID, p.Key)
+	}
+
 	c.keep(tx, c.agreementOf(tx, p.Agreement, a, tx.Caller.ID))
 	updateFlow(tx, c.ID, func(f *Flow) { f.Known = c.Incarnation })
 	return nil

@@ -64,6 +64,11 @@ type Outgoing struct {
 	// Again is the time of the first change of a rule during the comparison, which starts another one after it. Frequent changes would
 	// otherwise keep it from ending.
 	Again state.Time `cbor:"11,keyasint,omitempty"`
+	// Purges counts the purged objects for which the partner has not confirmed the purge.
+	Purges uint64 `cbor:"12,keyasint,omitempty"`
+	// Files counts the files whose bytes the partner waits for, and FilesSince is when it last was 0.
+	Files      uint64     `cbor:"13,keyasint,omitempty"`
+	FilesSince state.Time `cbor:"14,keyasint,omitempty"`
 }
 
 // Flight is a batch that was committed.
@@ -92,8 +97,10 @@ type Incoming struct {
 	Outcomes  Counts     `cbor:"5,keyasint,omitempty"`
 	// Imports counts all imports, including withdrawn ones.
 	Imports uint64 `cbor:"6,keyasint,omitempty"`
-	// Denied reports that a rule has rejected an item since the partner was last asked to compare.
+	// Denied reports that a rule or a schema has rejected an item since the partner was last asked to compare.
 	Denied bool `cbor:"7,keyasint,omitempty"`
+	// Destroyed is the origin of the last import that the purge of the ended connector has destroyed.
+	Destroyed urn.ID `cbor:"8,keyasint,omitempty"`
 }
 
 // Counts are numbers of items by outcome or reason.

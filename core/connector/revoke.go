@@ -3,6 +3,7 @@ package connector
 import (
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/connector/wire"
+	"github.com/weir-store/weir/core/deadline"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
@@ -126,6 +127,19 @@ func (c *Row) due() state.Time {
 	return c.End.At + closeAfter
 }
 
+// Wiring contains the callbacks of this package; see state.Wiring.
+type Wiring struct {
+	// DestroyImports destroys the next keys and files of the imports of an ended connector, and reports whether none is left.
+	DestroyImports func(tx *op.Tx, c *Row) bool
+}
+
+// destroyImports does the next step of the purge of an ended connector, and reports whether that is complete.
+func (c *Row) destroyImports(tx *op.Tx) bool {
+	objects.DestroyContentKey(tx, c.KeyRef)
+
+	return !feature.PartnerRecords.Enabled(tx) || state.Wired[Wiring](tx).DestroyImports(tx, c)
+}
+
 // A pairing expires; an ended connector is purged at once, and closed later.
 var _ = op.NewDeadline(Ops, op.Deadline{Kind: deadlineKind, Handle: func(tx *op.Tx, id string) error {
 	c, ok := Find(tx, urn.ID(id))
@@ -134,7 +148,11 @@ var _ = op.NewDeadline(Ops, op.Deadline{Kind: deadlineKind, Handle: func(tx *op.
 	case !c.Ended():
 		endHere(tx, c, "expire", Rejected, wire.ReasonPolicy)
 	case !c.End.Purged.Local:
-		objects.DestroyContentKey(tx, c.KeyRef)
+		if !c.destroyImports(tx) {
+			deadline.Set(tx, deadlineKind, id, tx.Time())
+			return nil
+		}
+
 		c.End.Purged.Local, c.End.Closed = true, !c.Paired()
 		c.save(tx, "update")
 		c.inform(tx, wire.ActionPurge, &wire.Purge{Objects: FlowOf(tx, c.ID).In.Imports})

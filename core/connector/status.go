@@ -27,23 +27,25 @@ const (
 
 // Status describes how a connector works at the moment.
 type Status struct {
-	State       string       `json:"state" doc:"invited, pending, active, suspended, rejected or revoked"`
-	Status      string       `json:"status" doc:"for an active connector hidden, silent, behind, flowing or idle; otherwise the state"`
-	SuspendedBy *SuspendedBy `json:"suspended_by,omitempty" doc:"the sides that have suspended it"`
-	LeaseLeft   uint64       `json:"lease_seconds_left,omitempty" doc:"seconds until the imports are hidden, unless the partner answers"`
-	AnsweredAt  state.Time   `json:"answered_at,omitzero" doc:"when the partner last answered a heartbeat"`
-	Backlog     uint64       `json:"backlog,omitempty" doc:"the changes that have no receipt yet, without those that a comparison has yet to find"`
-	BacklogAge  uint64       `json:"backlog_age_seconds,omitempty" doc:"the age of the oldest of them"`
-	Comparing   bool         `json:"comparing,omitempty" doc:"whether the objects of both sides are being compared"`
-	Dropped     Counts       `json:"dropped,omitempty" doc:"how often an object in the outgoing scope was not sent, by reason, since the last comparison began"`
-	Sent        *Direction   `json:"sent,omitempty" doc:"the items of this side"`
-	Received    *Direction   `json:"received,omitempty" doc:"the items of the partner"`
-	LastError   string       `json:"last_error,omitempty" doc:"why the last request to the partner failed; it is repeated"`
-	Problem     *Problem     `json:"problem,omitempty" doc:"the refusal after which nothing is sent until connector.retry"`
-	Lost        Losses       `json:"lost,omitzero" doc:"what restores have lost"`
-	Ended       *Ending      `json:"ended,omitempty" doc:"how it ended"`
-	Purged      *Purged      `json:"purged,omitempty" doc:"the sides that have destroyed their copies"`
-	Purge       string       `json:"purge,omitempty" doc:"after a revocation, confirmed or unconfirmed: whether the partner has stated that it destroyed its copies"`
+	State             string       `json:"state" doc:"invited, pending, active, suspended, rejected or revoked"`
+	Status            string       `json:"status" doc:"for an active connector hidden, silent, behind, flowing or idle; otherwise the state"`
+	SuspendedBy       *SuspendedBy `json:"suspended_by,omitempty" doc:"the sides that have suspended it"`
+	LeaseLeft         uint64       `json:"lease_seconds_left,omitempty" doc:"seconds until the imports are hidden, unless the partner answers"`
+	AnsweredAt        state.Time   `json:"answered_at,omitzero" doc:"when the partner last answered a heartbeat"`
+	Backlog           uint64       `json:"backlog,omitempty" doc:"the changes that have no receipt yet, without those that a comparison has yet to find"`
+	BacklogAge        uint64       `json:"backlog_age_seconds,omitempty" doc:"the age of the oldest of them"`
+	FilesWaiting      uint64       `json:"files_waiting,omitempty" doc:"the files in the backlog whose bytes the partner does not have yet"`
+	UnconfirmedPurges uint64       `json:"unconfirmed_purges,omitempty" doc:"the objects that you have purged, and whose purge the partner has not confirmed"`
+	Comparing         bool         `json:"comparing,omitempty" doc:"whether the objects of both sides are being compared"`
+	Dropped           Counts       `json:"dropped,omitempty" doc:"how often an object in the outgoing scope was not sent, by reason, since the last comparison began"`
+	Sent              *Direction   `json:"sent,omitempty" doc:"the items of this side"`
+	Received          *Direction   `json:"received,omitempty" doc:"the items of the partner"`
+	LastError         string       `json:"last_error,omitempty" doc:"why the last request to the partner failed; it is repeated"`
+	Problem           *Problem     `json:"problem,omitempty" doc:"the refusal after which nothing is sent until connector.retry"`
+	Lost              Losses       `json:"lost,omitzero" doc:"what restores have lost"`
+	Ended             *Ending      `json:"ended,omitempty" doc:"how it ended"`
+	Purged            *Purged      `json:"purged,omitempty" doc:"the sides that have destroyed their copies"`
+	Purge             string       `json:"purge,omitempty" doc:"after a revocation, confirmed or unconfirmed: whether the partner has stated that it destroyed its copies"`
 }
 
 // SuspendedBy is a suspension in replies.
@@ -91,6 +93,11 @@ func (c *Row) Status(v *op.View, p Progress) Status {
 		s.Dropped = f.Out.Dropped
 		s.Sent, s.Received = &Direction{f.Out.Last, f.Out.ReceiptAt, f.Out.Outcomes}, &Direction{f.In.Last, f.In.ReceiptAt, f.In.Outcomes}
 	}
+
+	if !c.End.Purged.Remote {
+		s.UnconfirmedPurges = f.Out.Purges
+	}
+
 	if c.State == Active {
 		s.observe(v, c, f, p)
 	}
@@ -104,16 +111,24 @@ func (s *Status) observe(v *op.View, c *Row, f *Flow, p Progress) {
 	if b := f.Out.InFlight; b != nil {
 		s.Backlog, oldest = s.Backlog+b.Items, min(oldest, b.At)
 	}
+
+	if s.FilesWaiting = f.Out.Files; s.FilesWaiting > 0 {
+		s.Backlog += s.FilesWaiting
+		oldest = min(oldest, f.Out.FilesSince)
+	}
+
 	s.BacklogAge = uint64(max(v.Time-oldest, 0) / state.Second)
 	until := tenancy.LeaseOf(v, c.IncomingScopeID)
 	scope, _ := tenancy.Find(v, c.IncomingScopeID)
-	if scope.Hidden || until != 0 && until <= v.Time {
+	terms := c.Terms(v)
+	hasImports := len(terms.Receive.Types) > 0 || f.In.Imports > 0
+	if hasImports && (scope.Hidden || (until != 0 && until <= v.Time)) {
 		s.Status = Hidden
 		return
 	}
 	s.LeaseLeft = uint64(max(until-v.Time, 0) / state.Second)
 	switch {
-	case v.Time-max(f.AnsweredAt, f.ActiveAt) > state.Time(c.Terms(v).LeaseSeconds)*state.Second/3+answerTime:
+	case v.Time-max(f.AnsweredAt, f.ActiveAt) > state.Time(terms.LeaseSeconds)*state.Second/3+answerTime:
 		s.Status = Silent
 	case v.Time-oldest > behindAfter:
 		s.Status = Behind

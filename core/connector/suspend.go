@@ -6,6 +6,7 @@ import (
 	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -64,7 +65,7 @@ var Resume = op.NewCommand(Ops, op.Spec[ResumeInput, Connector]{
 	NeedsBasis: func(v *op.View, in any) bool { return in.(ResumeInput).Key != "" && drawsKey(v, in) },
 	Prepare: func(env op.Env, in *ResumeInput) (string, error) {
 		return "", op.Inspect(env, func(v *op.View) (err error) {
-			if c, ok := Find(v, in.ID); ok && c.SuspendedBy.Local == wire.ReasonRestored {
+			if c, ok := Find(v, in.ID); ok && c.SuspendedBy.Local == wire.ReasonRestored && c.mayShareKey(v) {
 				v.Sealer = env
 				var lost bool
 				if lost, err = objects.ContentKeyLost(v, c.KeyRef); lost {
@@ -95,6 +96,9 @@ var Resume = op.NewCommand(Ops, op.Spec[ResumeInput, Connector]{
 	if in.Key != "" {
 		// Imports under the old key count as missing, so the partner sends them again.
 		objects.DestroyContentKey(tx, c.KeyRef)
+	}
+
+	if in.Key != "" && !feature.PartnerRecords.Enabled(tx) {
 		c.KeyRef = string(tx.NewID(urn.PrefixConnector))
 		objects.PutImportKey(tx, c.KeyRef, c.OrgID, in.Key)
 	}
@@ -107,6 +111,11 @@ var Resume = op.NewCommand(Ops, op.Spec[ResumeInput, Connector]{
 
 	return reply(tx, c), nil
 })
+
+// mayShareKey reports whether the imports of the connector can still have a common key.
+func (c *Row) mayShareKey(v state.View) bool {
+	return !feature.PartnerRecords.Enabled(v) || objects.HasContentKey(v, c.KeyRef)
+}
 
 func resume(tx *op.Tx, c *Row, reason string) {
 	c.SuspendedBy.Local = ""

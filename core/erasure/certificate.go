@@ -2,7 +2,6 @@ package erasure
 
 import (
 	"github.com/weir-store/weir/core/backups"
-	"github.com/weir-store/weir/core/connector"
 	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/objects"
@@ -72,11 +71,11 @@ func (e *Row) remains(v state.View) (names []string) {
 			names = append(names, name)
 		}
 	}
-	_, connected := state.First(connector.All(v, ""))
+
 	add("custom_principal_id", !urn.IsValid(e.SubjectID, urn.PrefixUser, urn.PrefixService, urn.PrefixOrg))
 	add("exports_and_archives", true)
 	add("webhook_deliveries", true)
-	add("partner_copies", connected)
+	add("partner_copies", e.leavesCopies(v))
 	add("older_backups", true)
 	add("content_in_backups_before_sealing", objects.SealingOf(v).Rows > 0)
 	add("held_audit_entries", e.HeldEntries > 0)

@@ -78,6 +78,8 @@ type ScopeProgress struct {
 	PassedOn bool `cbor:"24,keyasint,omitempty" json:"-"`
 	// HoldsDigest identifies the legal holds that were in force when the search for held scopes began.
 	HoldsDigest []byte `cbor:"25,keyasint,omitempty" json:"-"`
+	// KnowsCopies reports that the step objects has noted all copies at partners, which needs feature.PartnerRecords.
+	KnowsCopies bool `cbor:"31,keyasint,omitempty" json:"-"`
 }
 
 // Counts are the numbers of erased things.

@@ -108,7 +108,7 @@ func (s Scan) Next(v *op.View, e *Row) (in *StepInput, next Scan, idle bool) {
 		_, paused := system.Paused(v) // a restored cluster may have lost the cancellation
 		idle = v.Time < e.StartsAt || paused
 	case StepObjects:
-		if in.Objects = s.objects(subject); len(in.Objects) == 0 && s.object != "" {
+		if in.Objects = s.objects(subject, e.ID); len(in.Objects) == 0 && s.object != "" {
 			return nil, s, false
 		}
 		if s.object == "" {
@@ -131,8 +131,8 @@ func (s Scan) Next(v *op.View, e *Row) (in *StepInput, next Scan, idle bool) {
 	return in, s, false
 }
 
-// objects returns the next objects to erase, and clears s.object at the end.
-func (s *Scan) objects(subject *personal.Subject) (found []urn.ID) {
+// objects returns the next objects to erase, and clears s.object at the end. erasure is empty for a preview.
+func (s *Scan) objects(subject *personal.Subject, erasure urn.ID) (found []urn.ID) {
 	if s.heldHomes == nil {
 		s.heldHomes = map[urn.ID]bool{}
 	}
@@ -142,6 +142,8 @@ func (s *Scan) objects(subject *personal.Subject) (found []urn.ID) {
 			s.heldHomes[h.HomeID] = true
 		}
 		switch {
+		case erasure != "" && hasUnnotedCopies(subject, erasure, h):
+			found = append(found, h.ID)
 		case !erasable(subject, h):
 		case holds.Protect(h):
 			s.held++
@@ -208,7 +210,7 @@ func (in *CreateInput) preview(v *op.View, limit int) {
 	var s Scan
 	for n := 0; n == 0 || s.object != "" && !p.Incomplete; n += scanRows {
 		subject := subjectOf(v.Now, v.Time, v.Sealer, id)
-		found := s.objects(subject)
+		found := s.objects(subject, "")
 		p.Counts.Objects += uint64(len(found))
 		if in.Cascades == nil && cascadesToOthers(v, subject, found) {
 			in.Cascades = new(true)

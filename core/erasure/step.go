@@ -7,6 +7,7 @@ import (
 
 	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/audit"
+	"github.com/weir-store/weir/core/connector/exchange"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
@@ -178,6 +179,14 @@ func (e *Row) eraseObjects(tx *op.Tx, in *StepInput) (complete bool, _ error) {
 	for _, id := range in.Objects {
 		state.Charge(tx, state.RecordWork)
 		h, ok := objects.Find(tx, id)
+		if ok && hasUnnotedCopies(s, e.ID, h) {
+			if !tx.EraseHasRoom() {
+				return false, nil
+			}
+
+			exchange.PurgeAtPartners(tx, h, e.ID)
+		}
+
 		if !ok || !erasable(s, h) {
 			continue
 		}
@@ -185,12 +194,17 @@ func (e *Row) eraseObjects(tx *op.Tx, in *StepInput) (complete bool, _ error) {
 			return false, nil
 		}
 		lifecycle.Erase(tx, h, fault.Member{Name: "erasure_id", Value: string(e.ID)})
+		if hasUnnotedCopies(s, e.ID, h) {
+			exchange.PurgeAtPartners(tx, h, e.ID)
+		}
+
 		e.Counts.Objects++
 	}
 	if in.Done {
 		e.HeldObjects, e.HeldScopes = in.Held, in.HeldScopes
 		if outdated := e.refreshHolds(tx); !outdated && !e.isHeld() {
 			e.PurgedAt = tx.Time()
+			e.KnowsCopies = feature.PartnerRecords.Enabled(tx)
 			e.advance(tx, StepRecords, Running, fault.Member{Name: "objects", Value: e.Counts.Objects})
 		}
 	}

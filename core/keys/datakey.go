@@ -106,6 +106,14 @@ func (w Wrapped) Split() (id, ciphertext string) {
 	return id, ciphertext
 }
 
+// IsInUse reports whether the data key exists, and no restore has abandoned its epoch.
+func (w Wrapped) IsInUse(v state.View) bool {
+	id, _ := w.Split()
+	k, ok := Find(v, id)
+
+	return ok && Load(v).InUse(k.Epoch)
+}
+
 // Envelope carries a wrapped key in a prepared member of a command.
 type Envelope struct {
 	Wrapped Wrapped `json:"wrapped" op:"required,max=256" doc:"the key, encrypted under a data key"`

@@ -8,6 +8,7 @@ import (
 // CompareVersions returns the differences between two versions as the caller of a query sees them, and records the read. The version 0
 // has no members. The result is nil if the caller cannot read the object, or if its content is gone.
 func (h *Header) CompareVersions(v *op.View, from, to uint64) *DiffOutput {
+	isPartial := false
 	var members [2][]canon.Member
 	for i, number := range [...]uint64{from, to} {
 		if number == 0 {
@@ -17,7 +18,10 @@ func (h *Header) CompareVersions(v *op.View, from, to uint64) *DiffOutput {
 		if !ok {
 			return nil
 		}
-		data, f := canon.Parse(x.Output(v, Recipient{}).Data)
+
+		content := x.Output(v, Recipient{})
+		isPartial = isPartial || content.IsPartial
+		data, f := canon.Parse(content.Data)
 		if f != nil {
 			return nil
 		}
@@ -25,6 +29,7 @@ func (h *Header) CompareVersions(v *op.View, from, to uint64) *DiffOutput {
 	}
 	v.AuditContentRead(h.ReadRecord())
 	out := compare(members[0], members[1])
-	out.Redacted = v.Mask(h.ID).Paths()
+	out.Redacted = Output{Mask: v.Mask(h.ID), IsPartial: isPartial}.Hidden()
+
 	return &out
 }

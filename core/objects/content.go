@@ -40,9 +40,14 @@ func (x *Version) open(v *op.View) (data op.JSON, salt [32]byte, err error) {
 		return x.Body.Bytes, x.Body.Salt, nil
 	}
 
+	x = x.withContent(v.Now)
 	k, err := openKey(v, cmp.Or(x.Body.KeyRef, string(x.ObjectID)))
 	if err != nil {
 		return nil, salt, err
+	}
+
+	if x.isWithdrawn(v.Now) {
+		return nil, salt, cmp.Or(CheckErased(v.Now, x.ObjectID), error(fault.New(fault.Erased, "%s", erased)))
 	}
 
 	return x.unmaskedWith(v, k)
@@ -55,7 +60,7 @@ func (x *Version) unmaskedWith(v *op.View, k *ContentKey) (data op.JSON, salt [3
 	}
 	plain, ok := k.open(sealed, nil)
 	if !ok || len(plain) < saltSize {
-		return nil, salt, cmp.Or(CheckErased(v.Now, x.ObjectID), errDamaged) // the key of an import outlasts its purge
+		return nil, salt, cmp.Or(CheckErased(v.Now, x.ObjectID), errDamaged)
 	}
 	return plain[saltSize:], [32]byte(plain), nil
 }

@@ -68,7 +68,9 @@ var Diff = op.NewQuery(Ops, op.Spec[DiffInput, DiffOutput]{
 		return DiffOutput{}, f
 	}
 	out := compare(a.Members, b.Members)
-	out.Redacted = before.Mask.Paths()
+	before.IsPartial = before.IsPartial || after.IsPartial
+	out.Redacted = before.Hidden()
+
 	return out, nil
 })
 

@@ -38,6 +38,10 @@ func (h *Header) Erase(tx *op.Tx, facts ...fault.Member) {
 	h.ErasedAt = cmp.Or(h.purgedAt(tx), tx.Time())
 	mustCommit(tx, c)
 	addFacts(tx, facts)
+
+	if feature.PartnerRecords.Enabled(tx) {
+		state.Wired[Wiring](tx).Purged(tx, h)
+	}
 }
 
 // WithdrawnByErase returns the audit state of an import between its unrecorded withdrawal and its purge. The entry of
@@ -106,7 +110,8 @@ func RemoveContent(tx *op.Tx, id urn.ID, after *key.Key, b *Budget, removing fun
 		x.Edit = nil
 		ReplaceVersion(tx, x)
 	}) && removeEach(tx, tombstones, id, after, b, func(t *Tombstone) {
-		if t.Reason != "" || t.SealedReason != nil {
+		// Without sealing, only imports are purged. Their reason is a constant, and lastTombstone needs their history.
+		if (t.Reason != "" || t.SealedReason != nil) && SealingOf(tx).On {
 			t.Reason, t.SealedReason = "", nil
 			ReplaceTombstone(tx, t)
 		}

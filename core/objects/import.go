@@ -2,9 +2,11 @@ package objects
 
 import (
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects/change"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/registry"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -48,13 +50,21 @@ type Import struct {
 	// Commitment and Size describe the content before it was sealed.
 	Commitment [32]byte
 	Size       uint64
-	// Sealed is the result of ContentKey.Seal with the key KeyRef.
+	// Sealed is the result of ContentKey.Seal with the shared key KeyRef, or else with Key.
 	KeyRef string
+	Key    *ImportKey
 	Sealed []byte
+	// Redacted reports that the partner has hidden a part of the content. With Restarts, Key replaces the key of the
+	// earlier versions.
+	Redacted, Restarts bool
+	// ParentID, File and Uploaded are set for a file: its import, its facts, and the size of its new bytes.
+	ParentID urn.ID
+	File     *FileFacts
+	Uploaded uint64
 }
 
 // PutImport creates an import or adds its next version, which restores a withdrawn one. If the type
-// cannot be used, it returns a fault and writes nothing.
+// cannot be used, it returns a fault and writes nothing. After keys.Outdated, the caller must undo the transaction.
 func PutImport(tx *op.Tx, in Import) (*Header, *fault.Fault) {
 	h, f := in.header(tx)
 	if f != nil {
@@ -67,8 +77,25 @@ func PutImport(tx *op.Tx, in Import) (*Header, *fault.Fault) {
 	case h.Lifecycle == Tombstoned:
 		c.Effect = change.Restore
 	}
-	c.version = &Version{OriginVersion: in.OriginVersion, Size: in.Size, Commitment: in.Commitment, Body: Body{Alg: algSealed, KeyRef: in.KeyRef, Bytes: in.Sealed}}
-	h.Origin = &Origin{ObjectID: in.OriginID, Version: in.OriginVersion}
+
+	since := state.OrZero(h.Origin, h.IsImport()).Since
+	if in.Key != nil {
+		replaced, f := in.Key.store(tx, h.ID, in.Restarts)
+		if f != nil {
+			return nil, f
+		}
+
+		if replaced || c.Effect == change.Restore {
+			since = h.Version + 1
+		}
+	}
+
+	c.version = &Version{
+		OriginVersion: in.OriginVersion, OriginRedacted: in.Redacted, Size: in.Size, Commitment: in.Commitment,
+		Body: Body{Alg: algSealed, KeyRef: in.KeyRef, Bytes: in.Sealed, File: in.File},
+	}
+	h.Origin = &Origin{ObjectID: in.OriginID, Version: in.OriginVersion, Redacted: in.Redacted, Since: since}
+	h.Bytes += in.Uploaded
 	mustCommit(tx, c)
 	return h, nil
 }
@@ -79,10 +106,13 @@ func (in *Import) header(tx *op.Tx) (*Header, *fault.Fault) {
 		if f := in.checkType(tx); f != nil {
 			return nil, f
 		}
+
 		return &Header{
-			ID: tx.NewID(urn.PrefixObject), Type: in.Type, OwnerID: in.OwnerID, Lifecycle: Active, CreatedAt: tx.Time(), CreatedBy: in.OwnerID, OrgID: in.OrgID,
+			ID: tx.NewID(urn.PrefixObject), Type: in.Type, OwnerID: in.OwnerID, OrgID: in.OrgID, ParentID: in.ParentID,
+			Lifecycle: Active, CreatedAt: tx.Time(), CreatedBy: in.OwnerID,
 		}, nil
 	}
+
 	h, ok := Find(tx, in.ID)
 	switch {
 	case !ok || !h.IsImport() || h.OwnerID != in.OwnerID:
@@ -95,6 +125,10 @@ func (in *Import) header(tx *op.Tx) (*Header, *fault.Fault) {
 
 // checkType returns a fault if no new objects can have the type. It creates a type that does not exist.
 func (in *Import) checkType(tx *op.Tx) *fault.Fault {
+	if in.ParentID != "" {
+		return nil
+	}
+
 	if f := unreserved(tx, in.Type, "/type"); f != nil {
 		return f
 	}
@@ -112,10 +146,75 @@ func (in *Import) checkType(tx *op.Tx) *fault.Fault {
 	return f
 }
 
+// MarkOutdated gives an active import a version that repeats the newest one with the mark Outdated. So caches, watches
+// and mirrors learn of the mark like of any change.
+func MarkOutdated(tx *op.Tx, id urn.ID) *Header {
+	h, _ := Find(tx, id)
+	x := current(tx, h)
+
+	c := changeOf(h, change.Connector, change.Update)
+	c.version = &Version{
+		OriginVersion: x.OriginVersion, Outdated: true, Size: x.Size, Commitment: x.Commitment,
+		Body: Body{Alg: algSealed, Bytes: []byte{}, File: x.Body.File},
+	}
+	mustCommit(tx, c)
+
+	return h
+}
+
+// withContent returns the version that has the content of x: the one before it, if x only marks that as outdated.
+func (x *Version) withContent(v state.View) *Version {
+	if !x.Outdated {
+		return x
+	}
+
+	earlier, _ := FindVersion(v, x.ObjectID, x.Number-1)
+
+	return earlier
+}
+
+// isWithdrawn reports whether the partner has withdrawn an import since this version. v is the newest state.
+func (x *Version) isWithdrawn(v state.View) bool {
+	if x.Origin != OriginImport {
+		return false
+	}
+
+	h, _ := Find(v, x.ObjectID)
+	if h.Lifecycle == Tombstoned || x.Number < h.Origin.Since {
+		return true
+	}
+
+	if x.Body.KeyRef == "" || x.Number == h.Version {
+		return false
+	}
+
+	// The shared key of a connector outlasts a withdrawal.
+	t, ok := lastTombstone(v, h.ID)
+
+	return ok && x.Number <= t.LastVersion
+}
+
+// isPartial reports whether the partner has hidden a part of this version of an import. Below feature.PartnerRecords,
+// only the connector has stored that, and only for the newest version.
+func (x *Version) isPartial(v state.View) bool {
+	if x.Origin != OriginImport {
+		return false
+	}
+
+	if x = x.withContent(v); x.Body.KeyRef == "" {
+		return x.OriginRedacted
+	}
+
+	h, _ := Find(v, x.ObjectID)
+
+	return state.Wired[Wiring](v).IsRedactedImport(v, h)
+}
+
 // withdrawn is the reason in the tombstones of imports.
 const withdrawn = "withdrawn"
 
-// WithdrawImport deletes an import unless it is deleted already. It returns nil if the import does not exist.
+// WithdrawImport deletes an import unless it is deleted already, and destroys its own key. It returns nil if the import
+// does not exist.
 func WithdrawImport(tx *op.Tx, id urn.ID) *Header {
 	h, ok := Find(tx, id)
 	if !ok || !h.IsImport() {
@@ -126,5 +225,10 @@ func WithdrawImport(tx *op.Tx, id urn.ID) *Header {
 		c.reason = op.PlainText([]byte(withdrawn))
 		mustCommit(tx, c)
 	}
+
+	if feature.PartnerRecords.Enabled(tx) {
+		DestroyContentKey(tx, string(id))
+	}
+
 	return h
 }

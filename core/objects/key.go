@@ -31,7 +31,7 @@ type storedKey struct {
 	OriginalID urn.ID `cbor:"4,keyasint,omitempty"`
 }
 
-// A cached result ends with the row of its key. The content of imports is never cached.
+// A cached result ends with the row of its key. Content under the shared key of a connector is never cached.
 var contentKeys = state.NewTable(state.Spec[storedKey]{
 	Space:     key.ContentKey,
 	Key:       func(k *storedKey) key.Key { return state.Key(key.ContentKey, k.Ref) },
@@ -143,6 +143,11 @@ func (k *ContentKey) Seal(nonce [12]byte, salt [32]byte, data []byte) []byte {
 	b := make([]byte, 0, nonceSize+saltSize+len(data)+k.aead.Overhead())
 	b = append(append(append(b, nonce[:]...), salt[:]...), data...)
 	return k.aead.Seal(b[:nonceSize], nonce[:], b[nonceSize:], nil)
+}
+
+// SealRandomly is Seal with a nonce from the keyring of a view, which has opened or wrapped the key.
+func (k *ContentKey) SealRandomly(v *op.View, salt [32]byte, data []byte) []byte {
+	return k.Seal([nonceSize]byte(v.Sealer.(keys.Wrapping).Random(nonceSize)), salt, data)
 }
 
 // open decrypts a nonce and the ciphertext after it.

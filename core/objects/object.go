@@ -58,7 +58,8 @@ type Header struct {
 	ParentID urn.ID `cbor:"14,keyasint,omitempty"`
 	// ErasedAt is the time of the purge. Find also sets it for the files of a purged object.
 	ErasedAt state.Time `cbor:"15,keyasint,omitempty"`
-	// Bytes is the size of all versions after Unsummed, and for a file also of its uploads. It is 0 for an import.
+	// Bytes is the size of all versions after Unsummed, and for a file also of its uploads. Of imports, only
+	// the uploads count.
 	Bytes uint64 `cbor:"16,keyasint,omitempty"`
 	// Earlier is Unsummed once Bytes is set.
 	Earlier uint64 `cbor:"17,keyasint,omitempty"`

@@ -34,7 +34,21 @@ type Output struct {
 	Mask *redaction.Mask
 	// Salt is the salt of the commitment. Together with Data it allows guesses about hidden values to be tested.
 	Salt [32]byte
-	Err  error
+	// IsPartial reports that the content is a copy from which the partner has hidden fields.
+	IsPartial bool
+	Err       error
+}
+
+// UnknownPaths stands among the hidden paths of a copy for those that the partner has hidden. It does not name them.
+const UnknownPaths = "*"
+
+// Hidden returns the paths that are hidden from the recipient.
+func (o Output) Hidden() []string {
+	if o.IsPartial {
+		return append(o.Mask.Paths(), UnknownPaths)
+	}
+
+	return o.Mask.Paths()
 }
 
 // Erased reports whether the content is absent because it was erased.
@@ -104,11 +118,11 @@ func (x *Version) Output(v *op.View, to Recipient) (out Output) {
 		}
 	}
 	if to.Masks != nil {
-		return Output{Data: hide(data, to.Masks...), Salt: salt}
+		return Output{Data: hide(data, to.Masks...), Salt: salt, IsPartial: x.isPartial(v.Now)}
 	}
 	mask := v.Mask(x.ObjectID)
 	if mask != nil {
 		RedactWork.Charge(v.Now, x.Size)
 	}
-	return Output{Data: v.Redact(mask, data), Mask: mask, Salt: salt}
+	return Output{Data: v.Redact(mask, data), Mask: mask, Salt: salt, IsPartial: x.isPartial(v.Now)}
 }

@@ -42,7 +42,7 @@ type Object struct {
 	// FirstOwnerID is not set in the results of commands, which are stored.
 	FirstOwnerID urn.ID   `json:"first_owner_id,omitempty" doc:"in gets and lists: the principal for which the object was created; absent while that is its owner"`
 	ParentID     urn.ID   `json:"parent_id,omitempty" doc:"for a file: the object that it belongs to, whose owner, organization, environment and access rights it has"`
-	Redacted     []string `json:"redacted,omitempty" doc:"the paths that redaction rules hide from you, whether or not they exist; absent if there are none"`
+	Redacted     []string `json:"redacted,omitempty" doc:"the paths that redaction rules hide from you, whether or not they exist, and * in a copy from which the partner has hidden fields; absent if there are none"`
 	Erased       bool     `json:"erased,omitempty" doc:"true if the content was erased, so that data is absent"`
 	FilesVersion uint64   `json:"files_version,omitempty" doc:"increases with each change of the object's files; absent while it is 0"`
 	// Referrers and Included are set only by a get or a list that asks for them.
@@ -70,7 +70,15 @@ func (p PublicAccess) AppendJSON(b []byte) []byte {
 }
 
 // show sets the content and the hidden paths.
-func (o *Object) show(c Output) { o.Data, o.Redacted, o.Erased = c.Data, c.Mask.Paths(), c.Erased() }
+func (o *Object) show(c Output) {
+	o.Data = c.Data
+	o.Redacted = c.Hidden()
+	o.Erased = c.Erased()
+
+	if o.Origin != nil {
+		o.Origin.Redacted = c.IsPartial
+	}
+}
 
 // Warn adds a sentence to the warning.
 func (o *Object) Warn(text string) { o.Warning = joinWarnings(o.Warning, text) }
@@ -162,6 +170,7 @@ func describe(h *Header, x *Version) Object {
 	}
 	if h.IsImport() {
 		o.Origin = &OriginInfo{ObjectID: string(h.Origin.ObjectID), Version: x.OriginVersion, ConnectorID: h.ConnectorID()}
+		o.Origin.Outdated = x.Outdated
 	}
 	if h.OnBehalfOf != "" || h.IsFile() {
 		o.CreatedBy, o.OnBehalfOf, o.ParentID = h.CreatedBy, h.OnBehalfOf, h.ParentID
@@ -202,6 +211,13 @@ func (o Object) AppendJSON(b []byte) []byte {
 		text(`,"origin":{"object_id":`, o.Origin.ObjectID)
 		b = strconv.AppendUint(append(b, `,"version":`...), o.Origin.Version, 10)
 		text(`,"connector_id":`, string(o.Origin.ConnectorID))
+		if o.Origin.Redacted {
+			b = append(b, `,"redacted":true`...)
+		}
+		if o.Origin.Outdated {
+			b = append(b, `,"outdated":true`...)
+		}
+
 		b = append(b, '}')
 	}
 	if o.Accepted != nil {

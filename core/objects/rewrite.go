@@ -31,6 +31,9 @@ const (
 // RewriteInput has the sealed forms of the next rows with plain content, in their order.
 type RewriteInput struct {
 	Rows []RewrittenRow `json:"rows,omitempty" op:"max=500" doc:"the rows"`
+	// The other members replace Rows for the imports of a connector, in any cluster.
+	Imports   []SealedImport `json:"imports,omitempty" op:"max=500,schema=2,since=13" doc:"versions under the own keys of their imports"`
+	SharedKey string         `json:"shared_key,omitempty" op:"max=64,schema=2,since=13" doc:"the key of a connector that no version needs any more"`
 }
 
 // RewrittenRow is the sealed form of a version, of a tombstone, or of the key of imports.
@@ -43,6 +46,7 @@ type RewrittenRow struct {
 // written after the leader read the state, and the input of a former leader does no harm.
 var Rewrite = op.NewCommand(Contents, op.Spec[RewriteInput, op.Nothing]{
 	Name:    "rewrite",
+	Schema:  2,
 	Since:   feature.ContentSealing,
 	Summary: "Replace the next versions and tombstones by their sealed forms.",
 	Access:  op.Internal("update"),
@@ -51,6 +55,11 @@ var Rewrite = op.NewCommand(Contents, op.Spec[RewriteInput, op.Nothing]{
 	Growth:  true,
 }, func(tx *op.Tx, in RewriteInput) (none op.Nothing, _ error) {
 	tx.Rewrites = true
+	if len(in.Imports) > 0 || in.SharedKey != "" {
+		in.rewriteImports(tx)
+		return none, nil
+	}
+
 	s := SealingOf(tx)
 	if !s.On || s.Complete {
 		return none, nil
@@ -79,6 +88,29 @@ var Rewrite = op.NewCommand(Contents, op.Spec[RewriteInput, op.Nothing]{
 	s.Put(tx)
 	return none, nil
 })
+
+// rewriteImports moves versions to their own keys, or destroys the shared one. No command adds a version under that, so a
+// search by the leader that has found none stays valid.
+func (in *RewriteInput) rewriteImports(tx *op.Tx) {
+	var done int64
+	for i := range in.Imports {
+		if in.Imports[i].replace(tx) {
+			done++
+		}
+	}
+
+	isComplete := urn.IsValid(urn.ID(in.SharedKey), urn.PrefixConnector) && HasContentKey(tx, in.SharedKey)
+	if isComplete {
+		DestroyContentKey(tx, in.SharedKey)
+	}
+
+	if done > 0 || isComplete {
+		tx.Record(op.Record{
+			Action: "update", Entity: system.Entity, TargetID: system.Entity,
+			Metadata: []fault.Member{{Name: "sealed_imports", Value: done}, {Name: "complete", Value: isComplete}},
+		})
+	}
+}
 
 // contentRow is a version, a tombstone, or the key of imports.
 type contentRow struct {

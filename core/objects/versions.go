@@ -34,15 +34,19 @@ type VersionInfo struct {
 	Checksum      string      `json:"checksum" doc:"commitment to the data"`
 	Data          op.JSON     `json:"data,omitempty" doc:"the content"`
 	OriginVersion uint64      `json:"origin_version,omitempty" doc:"for an import, the number of this version at the partner"`
+	Outdated      bool        `json:"outdated,omitempty" doc:"for an import, true if the partner had a newer version that was not stored"`
 	Tier          string      `json:"tier" doc:"hot for a version in the tables, cold for one in the file store"`
-	Redacted      []string    `json:"redacted,omitempty" doc:"the paths that redaction rules hide from you, whether or not they exist; absent if there are none"`
+	Redacted      []string    `json:"redacted,omitempty" doc:"the paths that redaction rules hide from you, whether or not they exist, and * in a copy from which the partner has hidden fields; absent if there are none"`
 	Erased        bool        `json:"erased,omitempty" doc:"true if the content was erased, so that data is absent"`
 	MergedFrom    *MergedFrom `json:"merged_from,omitempty" op:"brief=environment_id" doc:"set if environment.merge has written the version"`
 }
 
 // TableColumns implements op.Listed.
 func (VersionInfo) TableColumns() []string {
-	return []string{"version", "created_at!", "created_by_name!", "on_behalf_of?", "change_reason", "merged_from?", "erased?!", "data!", "origin"}
+	return []string{
+		"version", "created_at!", "created_by_name!", "on_behalf_of?", "change_reason", "merged_from?", "erased?!",
+		"outdated?!", "redacted?!", "data!", "origin",
+	}
 }
 
 // ETagVersion returns the version in the ETag header of the response.
@@ -134,7 +138,8 @@ func info(v *op.View, h *Header, x *Version) VersionInfo {
 	return VersionInfo{
 		ObjectID: h.ID, Version: h.NumberOf(x), CreatedAt: x.CreatedAt, CreatedBy: x.CreatedBy, OnBehalfOf: x.OnBehalfOf,
 		Reason: x.ShownReason(v), Origin: x.Origin, Checksum: hex.EncodeToString(x.Commitment[:]), Data: c.Data,
-		OriginVersion: x.OriginVersion, Tier: x.Tier(), Redacted: c.Mask.Paths(), Erased: c.Erased(), MergedFrom: x.Merged,
+		OriginVersion: x.OriginVersion, Tier: x.Tier(), Redacted: c.Hidden(), Erased: c.Erased(), MergedFrom: x.Merged,
+		Outdated: x.Outdated,
 	}
 }
 

@@ -16,6 +16,10 @@ type Wiring struct {
 	BeforeSeal, BeforeStore, AfterStore []Check
 	// Deleted is called when an object or a file is deleted, except for an import.
 	Deleted []func(tx *op.Tx, object urn.ID)
+	// Purged is called when an object or a file is purged, from feature.PartnerRecords.
+	Purged func(tx *op.Tx, h *Header)
+	// IsRedactedImport reports whether the partner has hidden a part of the newest version of an import.
+	IsRedactedImport func(v state.View, h *Header) bool
 	// Moving is called before a rollback returns a promoted object to its home, or promotes it again. was is the header that it
 	// restores. An error refuses the rollback.
 	Moving []func(tx *op.Tx, h, was *Header) error

@@ -55,12 +55,14 @@ const (
 	refusalCost   = 10
 	// repetitionCost is lower, because honest partners repeat requests when both directions are busy.
 	repetitionCost = 2
+	// wastedChunkFactor multiplies the cost of the bytes of a chunk that was not stored. Their rate is for useful ones.
+	wastedChunkFactor = 8
 )
 
 // quota contains the limits of one TLS key on one node.
 type quota struct {
-	// control limits all requests but data and compare, which bulk limits.
-	control, bulk rate
+	// bulk limits data and compare, files limits chunks, and control all other requests.
+	control, bulk, files rate
 	// overhead limits the bytes that are not part of an admitted request, such as frames of HTTP/2.
 	overhead    rate
 	connections int
@@ -77,6 +79,7 @@ func quotaOf(connectors int) quota {
 	}
 	return quota{
 		control: rate{40 + 2*n, 200 + 8*n}, bulk: rate{min(100+100*n, 1000), 200 + 8*n},
+		files:    rate{800, 400},
 		overhead: rate{16 << 10, 2<<20 + n*(64<<10)}, connections: 32 + 6*connectors, body: MaxBody, bodyTime: Timeout,
 	}
 }
@@ -108,14 +111,17 @@ func (l *lane) leave() { <-l.running }
 
 // account is the use of a quota.
 type account struct {
-	control, bulk lane
-	overhead      bucket
+	control, bulk, files lane
+	overhead             bucket
 	// connections is guarded by the mutex of the gate.
 	connections map[*link]struct{}
 }
 
 func newAccount() *account {
 	a := &account{connections: map[*link]struct{}{}}
-	a.control.running, a.bulk.running = make(chan struct{}, laneWidth), make(chan struct{}, laneWidth)
+	for _, l := range []*lane{&a.control, &a.bulk, &a.files} {
+		l.running = make(chan struct{}, laneWidth)
+	}
+
 	return a
 }

@@ -46,7 +46,7 @@ type Client struct {
 // control never waits for data, and a connection that does not answer is closed with its call.
 func NewClient(c outbound.Config, p Peer) *Client {
 	d := p.Destination()
-	d.TLS, d.HTTP1, d.MaxAnswer, d.IdlePerHost = clientTLS(p), true, MaxBody+1, 3
+	d.TLS, d.HTTP1, d.MaxAnswer, d.IdlePerHost = clientTLS(p), true, MaxBody+1, 4
 	c.Timeout, c.Tracer = Timeout, nil
 	return &Client{peer: p, http: outbound.New(c, d)}
 }

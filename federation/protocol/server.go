@@ -201,9 +201,14 @@ func (s *Server) answer(w http.ResponseWriter, r *http.Request, name string) (bo
 	}
 	a, q := l.gate.account(l.pin, connectors), quotaOf(connectors)
 	lane, limit := &a.control, q.control
-	if connectors > 0 && (name == wire.CallData || name == wire.CallCompare) {
+	switch {
+	case connectors == 0:
+	case name == wire.CallData || name == wire.CallCompare:
 		lane, limit = &a.bulk, q.bulk
+	case name == wire.CallChunk:
+		lane, limit = &a.files, q.files
 	}
+
 	if connectors == 0 || l.connectors == 0 {
 		w.Header().Set("Connection", "close")
 	}
@@ -304,6 +309,11 @@ func (s *Server) handle(ctx context.Context, name string, l *link, lane *lane, i
 	if r.Repeated {
 		lane.tokens.charge(repetitionCost)
 	}
+
+	if name == wire.CallChunk && (err != nil || r.Repeated) {
+		lane.tokens.charge(wastedChunkFactor * float64(len(in)) / bytesPerToken)
+	}
+
 	if err == nil {
 		var body []byte
 		if body, err = encode(out); err == nil && len(body) <= MaxBody {

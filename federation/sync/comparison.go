@@ -27,6 +27,7 @@ type comparison struct {
 	// held are the partner's objects of the first interval from upto on, if listed.
 	held   []wire.Held
 	listed bool
+	files  exchange.FileSearch
 
 	differences []string
 	dropped     connector.Counts

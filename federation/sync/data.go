@@ -45,6 +45,9 @@ type dataLane struct {
 	nextSweep                        time.Time
 	terms                            wire.Direction
 	used                             usage
+	purges                           purgeRounds
+	// sendsFiles reports that the terms include files.
+	sendsFiles bool
 }
 
 func newDataLane(l *link, scanning chan struct{}) *dataLane {
@@ -59,13 +62,22 @@ func (d *dataLane) step(ctx context.Context) (*call, bool, error) {
 	c, err := d.open(ctx, func(v *op.View, c *call) error {
 		// The partner judges a batch by the terms that it knows, so control statements go first.
 		ready = c.State == connector.Active && c.flow.Problem == nil && len(connector.Undelivered(v, c.flow)) == 0
-		d.terms = c.Terms(v).Send
+		terms := c.Terms(v)
+		d.terms = terms.Send
+		d.sendsFiles = terms.Files
 		if last := c.flow.Out.ReceiptAt; d.used.at.IsZero() && last != 0 { // an earlier leader has sent an unknown amount
 			d.used = exhausted(&d.terms, time.Now().Add(time.Duration(last-v.Time)*time.Microsecond))
 		}
-		if !ready || c.flow.Out.InFlight == nil {
+
+		if !ready {
 			return nil
 		}
+
+		if c.flow.Out.InFlight == nil {
+			d.offerPurges(v, c)
+			return nil
+		}
+
 		p, err := d.config.Keys.Prover(v)
 		if err != nil {
 			return err
@@ -231,11 +243,29 @@ func (d *dataLane) compare(ctx context.Context, c *call, changesWait bool) (*exc
 	}
 	d.compareNext = !d.compareNext
 	if d.comparison.due() == nil && (d.compareNext || !changesWait) {
-		if err := d.comparison.advance(d.asker(ctx, c), func(below, above string) (exchange.Part, error) { return d.scan(ctx, below, above) }); err != nil {
+		if err := d.advanceComparison(ctx, c); err != nil {
 			return nil, err
 		}
 	}
+
 	return d.comparison.due(), nil
+}
+
+// advanceComparison does one step of the comparison, which begins with the search for files.
+func (d *dataLane) advanceComparison(ctx context.Context, c *call) error {
+	files := &d.comparison.files
+	if files.Done || !d.sendsFiles {
+		return d.comparison.advance(d.asker(ctx, c), func(below, above string) (exchange.Part, error) {
+			return d.scan(ctx, below, above, files.Found)
+		})
+	}
+
+	err := d.readForComparison(ctx, func(v *op.View, c *call) { files.Advance(v, c.Row) })
+	if files.Done {
+		slices.SortFunc(files.Found, exchange.CompareIDs)
+	}
+
+	return err
 }
 
 func (d *dataLane) asker(ctx context.Context, c *call) askFunc {
@@ -249,21 +279,34 @@ func (d *dataLane) asker(ctx context.Context, c *call) askFunc {
 }
 
 // scan reads the next own objects for the comparison.
-func (d *dataLane) scan(ctx context.Context, below, above string) (part exchange.Part, err error) {
+func (d *dataLane) scan(ctx context.Context, below, above string, files [][16]byte) (part exchange.Part, err error) {
+	err = d.readForComparison(ctx, func(v *op.View, c *call) {
+		part = exchange.Select(v, c.Row).Scan(below, above, wire.IntervalSize+1, files...)
+	})
+
+	return part, err
+}
+
+// readForComparison calls read when no other comparison reads the state.
+func (d *dataLane) readForComparison(ctx context.Context, read func(v *op.View, c *call)) error {
 	select {
 	case d.scanning <- struct{}{}:
 		defer func() { <-d.scanning }()
 	case <-ctx.Done():
-		return part, ctx.Err()
+		return ctx.Err()
 	}
-	_, err = d.open(ctx, func(v *op.View, c *call) error {
+
+	_, err := d.open(ctx, func(v *op.View, c *call) error {
 		if c.State != connector.Active {
 			return fault.New(fault.VersionConflict, "the connector is not active any more")
 		}
-		part = exchange.Select(v, c.Row).Scan(below, above, wire.IntervalSize+1)
+
+		read(v, c)
+
 		return nil
 	})
-	return part, err
+
+	return err
 }
 
 // send delivers the batch in flight, and stores its receipt.

@@ -181,6 +181,7 @@ func (h *heartbeats) ask(ctx context.Context, l *link, b *beat) (*connector.Rene
 	if l.record(laneHeartbeat, nil) {
 		l.kicks[laneControl].send()
 		l.kicks[laneData].send()
+		l.kicks[laneFiles].send()
 	}
 	if head.Size > c.flow.Log.Size {
 		r.Checkpoint, r.Growth = head.Note, answer.Growth

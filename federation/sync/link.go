@@ -31,11 +31,12 @@ const (
 	shortPause       = 40 * time.Millisecond
 )
 
-// The lanes of a link. They fail and pause independently, so control never waits for data.
+// The lanes of a link. They fail and pause independently, so control never waits for data, nor data for files.
 const (
 	laneControl = iota
 	laneData
 	laneHeartbeat
+	laneFiles
 	lanes
 )
 
@@ -48,6 +49,8 @@ type link struct {
 	// queue is nil without an agreement. work signals its changes.
 	queue atomic.Pointer[queue]
 	work  signal
+	// files signals that the partner may have asked for bytes.
+	files signal
 	// kicks end the pauses of the lanes. wakeBeats wakes the loop of all heartbeats.
 	kicks     [lanes]signal
 	wakeBeats signal
@@ -63,18 +66,23 @@ type link struct {
 }
 
 func newLink(ctx context.Context, id urn.ID, config *SenderConfig, wakeBeats signal) *link {
-	l := &link{id: id, config: config, work: newSignal(), kicks: [lanes]signal{newSignal(), newSignal(), newSignal()}, wakeBeats: wakeBeats}
+	l := &link{id: id, config: config, work: newSignal(), files: newSignal(), wakeBeats: wakeBeats}
+	for lane := range l.kicks {
+		l.kicks[lane] = newSignal()
+	}
+
 	l.ctx, l.stop = context.WithCancel(ctx)
 	return l
 }
 
-// run sends control statements and data until the link is stopped.
+// run sends control statements, data and files until the link is stopped.
 func (l *link) run(scanning chan struct{}) error {
 	defer l.setPeer(protocol.Peer{})
 	data := newDataLane(l, scanning)
 	return runner.Together(
 		func(ctx context.Context) error { return l.repeat(ctx, laneControl, nil, l.sendControl) },
 		func(ctx context.Context) error { return l.repeat(ctx, laneData, l.work, data.step) },
+		func(ctx context.Context) error { return l.repeat(ctx, laneFiles, l.files, newFileLane(l).step) },
 	)(l.ctx)
 }
 
@@ -207,7 +215,7 @@ func (l *link) react(ctx context.Context, lane int, c *call, b *backoff, err err
 	switch {
 	case refused && p.Code == fault.Revoked:
 		err = l.recordRevocation(ctx, c, p)
-	case stops && lane != laneHeartbeat:
+	case stops && (lane == laneControl || lane == laneData):
 		if _, err = connector.Report.Call(ctx, c.system(l.config.Store), connector.ReportInput{ID: l.id, Attempt: c.flow.Attempt, Problem: problem}); err == nil {
 			l.config.Log.Warn("stopped sending to a partner", "connector", l.id, "code", problem.Code)
 			return 0, false

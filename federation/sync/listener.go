@@ -6,7 +6,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"crypto/rand"
 	"slices"
 
 	"github.com/weir-store/weir/core/audit"
@@ -15,7 +14,6 @@ import (
 	"github.com/weir-store/weir/core/connector/exchange"
 	"github.com/weir-store/weir/core/connector/wire"
 	"github.com/weir-store/weir/core/fault"
-	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
@@ -36,7 +34,10 @@ func NewListener(store runner.Store, keys connector.Keys) *Listener {
 
 // Handlers returns the handlers by the name of their request.
 func (l *Listener) Handlers() map[string]protocol.Handler {
-	return map[string]protocol.Handler{wire.CallControl: l.control, wire.CallHeartbeat: l.heartbeat, wire.CallData: l.data, wire.CallCompare: l.compare}
+	return map[string]protocol.Handler{
+		wire.CallControl: l.control, wire.CallHeartbeat: l.heartbeat, wire.CallData: l.data, wire.CallCompare: l.compare,
+		wire.CallChunk: l.chunk,
+	}
 }
 
 // side is a connector with its progress, in one view.
@@ -264,22 +265,15 @@ func (l *Listener) data(ctx context.Context, r *protocol.Request) (any, error) {
 
 // seal verifies and encrypts the contents of a batch, if the rates allow it.
 func seal(v *op.View, s side, a *exchange.Arrival, in *wire.DataRequest) (*exchange.ReceiveInput, error) {
-	key, ok := objects.OpenContentKey(v, s.KeyRef)
-	if !ok {
-		return nil, fault.New(fault.DependencyUnavailable, "this node cannot open the key of the connector")
+	command, err := a.Seal(v, s.Row, in)
+	if err != nil {
+		return nil, err
 	}
-	contents, f := a.Seal(in.Contents, key, func() (nonce [12]byte) {
-		_, _ = rand.Read(nonce[:]) // never fails: see crypto/rand
-		return nonce
-	})
+
 	terms := s.Terms(v)
-	if f == nil {
-		f = cmp.Or(exchange.CheckBudget(v, v.Time, s.OrgID), exchange.Charge(&s.flow.In, &terms.Receive, v.Time, contents))
-	}
-	if f != nil {
-		return nil, f
-	}
-	return &exchange.ReceiveInput{ID: s.ID, Growth: in.Growth, Statement: in.Statement, KeyRef: s.KeyRef, Contents: contents}, nil
+	overBudget := exchange.CheckBudget(v, v.Time, s.OrgID)
+
+	return command, cmp.Or(overBudget, exchange.Charge(&s.flow.In, &terms.Receive, v.Time, command.Contents)).ErrorOrNil()
 }
 
 // receipt proves a receipt under a fresh checkpoint.

@@ -50,21 +50,51 @@ func (q *queue) add(object urn.ID, sequence uint64, at state.Time, left bool) {
 	if sequence <= q.read {
 		return
 	}
-	c, ok := q.waiting[object]
-	if !ok {
-		c = &change{object: object, first: sequence, at: at}
-		q.changes, q.waiting[object] = append(q.changes, c), c
-	}
-	c.last = sequence
-	if left {
-		c.withdrawal = cmp.Or(c.withdrawal, sequence)
-	}
+
+	q.insert(object, sequence, at, left)
 	if len(q.changes) > maxBacklog {
 		if q.forgotten == 0 {
 			q.skippedSince = q.changes[0].at
 		}
 		q.forgotten += uint64(len(q.changes))
 		q.changes, q.waiting, q.skipped = nil, map[urn.ID]*change{}, sequence
+	}
+}
+
+// offer adds objects for which a row of the state asks. They follow all that was read.
+func (q *queue) offer(at state.Time, left bool, objects ...urn.ID) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+
+	for _, object := range objects {
+		q.insert(object, q.read+1, at, left)
+	}
+}
+
+// withdrawals returns the number of changes after which an object has left the scope.
+func (q *queue) withdrawals() (n int) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+
+	for _, c := range q.changes {
+		if c.withdrawal != 0 {
+			n++
+		}
+	}
+
+	return n
+}
+
+func (q *queue) insert(object urn.ID, sequence uint64, at state.Time, left bool) {
+	c, ok := q.waiting[object]
+	if !ok {
+		c = &change{object: object, first: sequence, at: at}
+		q.changes, q.waiting[object] = append(q.changes, c), c
+	}
+
+	c.last = max(c.last, sequence)
+	if left {
+		c.withdrawal = cmp.Or(c.withdrawal, sequence)
 	}
 }
 

@@ -25,6 +25,7 @@ type sending struct {
 	*testkit.Side
 	t      *testing.T
 	lane   *dataLane
+	files  *fileLane
 	reader *trail
 	// told has the requests with batches, the evidence and the exports of the trails so far.
 	told string
@@ -34,13 +35,28 @@ func newSending(t *testing.T) *sending {
 	t.Helper()
 	a, _ := testkit.Sides(t)
 	a.Connect(connector.TermsInput{Send: []string{"invoice"}})
+
+	return sendingOf(t, a)
+}
+
+// sendingOf returns the sender of a connected side, as a new leader would start it.
+func sendingOf(t *testing.T, a *testkit.Side) *sending {
+	t.Helper()
 	l := newLink(t.Context(), a.ID, &SenderConfig{Store: a.Store.Gateway, Keys: a.Keys}, newSignal())
 	t.Cleanup(l.stop)
-	if _, err := l.open(t.Context(), func(v *op.View, _ *call) error { l.queue.Store(newQueue(audit.Size(v))); return nil }); err != nil {
+
+	l.queue.Store(newQueue(a.Flow().Out.Position))
+	if _, err := l.open(t.Context(), func(*op.View, *call) error { return nil }); err != nil {
 		t.Fatal(err)
 	}
+
 	l.client = clientOf(t, a) // instead of one for the announced endpoint; the link keeps it, because the peer does not change
-	return &sending{Side: a, t: t, lane: newDataLane(l, make(chan struct{}, 1)), reader: newTrail(func() map[urn.ID]*link { return map[urn.ID]*link{a.ID: l} }, func(state.View) {})}
+	links := func() map[urn.ID]*link { return map[urn.ID]*link{a.ID: l} }
+
+	return &sending{
+		Side: a, t: t, lane: newDataLane(l, make(chan struct{}, 1)), files: newFileLane(l),
+		reader: newTrail(links, func(state.View) {}),
+	}
 }
 
 // step runs one step, and reports whether there may be more.

@@ -37,7 +37,7 @@ func (d *dataLane) findWithdrawals(ctx context.Context, c *call) (running bool, 
 		if s.intervals[0].Count == 0 {
 			return exchange.Part{}, nil // the partner has nothing to withdraw
 		}
-		return d.scan(ctx, below, above)
+		return d.scan(ctx, below, above, nil) // the files of the partner are differences, and are judged below
 	})
 	if err != nil || len(s.differences) == 0 {
 		return true, err

@@ -1,6 +1,7 @@
 package sync
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/weir-store/weir/core/audit"
@@ -9,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/connector/exchange"
 	"github.com/weir-store/weir/core/connector/wire"
 	"github.com/weir-store/weir/core/identity/relation"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/registry/contract"
 	"github.com/weir-store/weir/core/rules"
@@ -110,19 +112,14 @@ type pass struct {
 
 func (p *pass) look(sequence uint64, entry []byte) {
 	entity, action := chain.Text(entry, "entity"), chain.Text(entry, "action")
-	if entity == op.EntityObject && (action == "create" || action == "read") || chain.Text(entry, "outcome") != chain.OK {
-		return // a new object is not shared yet
+	if (entity == op.EntityObject && action == "read") || chain.Text(entry, "outcome") != chain.OK {
+		return
 	}
 
 	target := urn.ID(chain.Text(entry, "target_id"))
 	switch entity {
 	case op.EntityObject:
-		if urn.IsValid(target, urn.PrefixObject) && (chain.Text(entry, "after_digest") != "" || chain.Text(entry, "before_digest") != "") {
-			p.addShared(target, sequence, entry)
-			if action == "ownership_transfer" || action == "rollback" { // only a comparison shortens the partner's lease for these
-				p.compare(sequence, entry, func(c *connector.Row) bool { return exchange.LostOwner(p.view, c, target, timestamp(entry)) })
-			}
-		}
+		p.lookAtObject(sequence, entry, action, target)
 	case tenancy.EntityMembership, relation.EntityRelationship, op.EntityPrincipal, system.Entity:
 		if entity != op.EntityPrincipal && action != "read" || action == "lifecycle_change" || action == "rollback" {
 			p.compare(sequence, entry, func(c *connector.Row) bool {
@@ -145,15 +142,67 @@ func (p *pass) look(sequence uint64, entry []byte) {
 		}
 	case contract.Entity:
 		p.followRenames(sequence, entry, target)
+		if action != "read" { // the partner sends the versions again that a schema has rejected
+			p.compare(sequence, entry, func(c *connector.Row) bool { return c.Checks && connector.FlowOf(p.view, c.ID).In.Denied })
+		}
 	case secrets.Entity:
 		if action == leak.ActionDismiss { // the object may have been held back
 			for f := range leak.Dismissed(p.view, target, timestamp(entry)) {
-				p.addShared(f.ObjectID, sequence, entry)
+				p.addShared(f.ObjectID, objects.Granting(p.view, f.ObjectID), sequence, entry)
 			}
 		}
 	case connector.Entity, connector.EntityStatement:
+		if action == exchange.ActionAcknowledge {
+			p.addFiles(target, sequence, entry)
+		}
+
 		if sequence > p.noticed {
 			p.notice(action, target)
+		}
+	}
+}
+
+// lookAtObject handles an entry about an object or a file.
+func (p *pass) lookAtObject(sequence uint64, entry []byte, action string, target urn.ID) {
+	parent := urn.ID(chain.Text(entry, "metadata."+objects.FactParent))
+	if action == "create" && parent == "" {
+		return // a new object is not shared yet
+	}
+
+	isChange := chain.Text(entry, "after_digest") != "" || chain.Text(entry, "before_digest") != ""
+	if !urn.IsValid(target, urn.PrefixObject) || !isChange {
+		return
+	}
+
+	p.addShared(target, cmp.Or(parent, target), sequence, entry)
+
+	switch action {
+	case "ownership_transfer", "rollback": // only a comparison shortens the partner's lease for these
+		p.compare(sequence, entry, func(c *connector.Row) bool { return exchange.LostOwner(p.view, c, target, timestamp(entry)) })
+	case objects.ActionPurge: // it also goes to connectors whose share has ended
+		for scope := range tenancy.SharedInto(p.view, cmp.Or(parent, target)) {
+			if l := p.links[connector.OfOutgoing(scope)]; l != nil {
+				p.changed[l] = true
+			}
+		}
+	}
+}
+
+// addFiles adds the files of the objects that a receipt reports as new, and wakes the lane of the files. The position of
+// the connector passes the entry only with these files, so a new leader finds them again.
+func (p *pass) addFiles(id urn.ID, sequence uint64, entry []byte) {
+	l := p.links[id]
+	if l == nil {
+		return
+	}
+
+	if connector.FlowOf(p.view, id).Out.Files > 0 {
+		l.files.send()
+	}
+
+	for _, object := range exchange.NewCopies(p.view, id, sequence) {
+		for file := range exchange.ActiveFiles(p.view, object) {
+			p.add(id.WithPrefix(urn.PrefixScope), file, sequence, entry)
 		}
 	}
 }
@@ -202,13 +251,16 @@ func (p *pass) notice(action string, target urn.ID) {
 	}
 }
 
-// addShared ignores ended shares. Each change of such an object would be another withdrawal, ahead of the backlog.
-func (p *pass) addShared(object urn.ID, sequence uint64, entry []byte) {
-	for scope := range tenancy.SharedInto(p.view, object) {
-		if p.links[connector.OfOutgoing(scope)] == nil {
+// addShared adds an object or a file to the connectors that have a share of the object granting. It ignores ended shares.
+// Each change of such an object would be another withdrawal, ahead of the backlog.
+func (p *pass) addShared(object, granting urn.ID, sequence uint64, entry []byte) {
+	for scope := range tenancy.SharedInto(p.view, granting) {
+		id := connector.OfOutgoing(scope)
+		if p.links[id] == nil || (object != granting && !connector.SendsFiles(p.view, id)) {
 			continue
 		}
-		if share, ok := tenancy.Projected(p.view, scope, object); ok && share.Live() {
+
+		if share, ok := tenancy.Projected(p.view, scope, granting); ok && share.Live() {
 			p.add(scope, object, sequence, entry)
 		}
 	}

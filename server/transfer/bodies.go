@@ -76,3 +76,48 @@ func withTail(stored *blobfs.Reader, c *op.Content) (io.ReadSeeker, error) {
 	c.SHA256 = hex.EncodeToString(sum.Sum(nil))
 	return io.NewSectionReader(t, 0, c.Size), chunkFault(err)
 }
+
+// Open implements blob.Bodies.
+func (s *Service) Open(ctx context.Context, c *op.Content) (io.ReadSeeker, error) {
+	if s.config.Chunks == nil {
+		return nil, chunkFault(errNoChunks)
+	}
+
+	return readerOf(ctx, s.config.Chunks, c), nil
+}
+
+// Append implements blob.Bodies.
+func (s *Service) Append(ctx context.Context, upload op.Stored, data []byte) (op.Stored, error) {
+	r, err := resumeDigest(&upload)
+	if err != nil {
+		return op.Stored{}, err
+	}
+
+	next, err := s.write(ctx, upload.Key, data)
+	if err != nil {
+		return op.Stored{}, err
+	}
+
+	r.sum.Write(data)
+	next.Offset = upload.Offset
+	next.Hash = r.sealHash(&next)
+
+	return next, nil
+}
+
+// Sum implements blob.Bodies.
+func (s *Service) Sum(upload op.Stored) (string, error) {
+	r, err := resumeDigest(&upload)
+
+	return hex.EncodeToString(r.sum.Sum(nil)), err
+}
+
+// resumeDigest returns a receiver that has only the running digest of an upload.
+func resumeDigest(upload *op.Stored) (*receiver, error) {
+	r := &receiver{sum: sha256.New()}
+	if upload.Hash == "" {
+		return r, nil
+	}
+
+	return r, r.openHash(upload)
+}

@@ -175,22 +175,20 @@ func (s *Side) Batch() (r wire.DataRequest) {
 func (s *Side) Seal(r wire.DataRequest) (exchange.ReceiveInput, error) {
 	s.tb.Helper()
 	c := s.Row()
-	in := exchange.ReceiveInput{ID: s.ID, Growth: r.Growth, Statement: r.Statement, KeyRef: c.KeyRef}
-	var f *fault.Fault
+	var in *exchange.ReceiveInput
+	var err error
+
 	s.View(func(v *op.View) {
-		var a *exchange.Arrival
-		if a, f = exchange.CheckBatch(v, c, s.Flow(), r.Growth, &r.Statement); f == nil {
-			key, _ := objects.OpenContentKey(v, c.KeyRef)
-			in.Contents, f = a.Seal(r.Contents, key, func() (nonce [12]byte) {
-				_, _ = s.Store.Entropy.Read(nonce[:]) // a Random never fails
-				return nonce
-			})
+		a, f := exchange.CheckBatch(v, c, s.Flow(), r.Growth, &r.Statement)
+		if err = f.ErrorOrNil(); err == nil {
+			in, err = a.Seal(v, c, &r)
 		}
 	})
-	if f != nil {
-		return in, f
+	if err != nil {
+		return exchange.ReceiveInput{}, err
 	}
-	return in, nil
+
+	return *in, nil
 }
 
 // Receive applies a request of the other side, and returns the command with which that side stores the receipt.

@@ -21,6 +21,8 @@ func describe(c *connector.Connector) string {
 	if a := c.Agreement; a != nil && c.Ended == nil {
 		rows = append(rows, agreementRows("agreement", a, cmp.Or(c.Terms, &a.ShownTerms))...)
 		rows = append(rows, []string{"expires", when(c.ExpiresAt)}, []string{"outgoing scope", string(c.OutgoingScopeID)}, []string{"incoming scope", string(c.IncomingScopeID)})
+		rows = append(rows, []string{"checks", textIf(c.Checks, "your schemas apply to new versions from the partner")})
+
 		if p := c.Proposal; p != nil {
 			rows = append(rows, agreementRows("proposal", p, cmp.Or(p.Restriction.Local, &p.ShownTerms))...)
 		}
@@ -51,7 +53,19 @@ func agreementRows(label string, a *connector.ShownAgreement, t *connector.Shown
 		{"  you send", direction(t.Send, t.Limits)},
 		{"  you receive", direction(t.Receive, t.ReceiveLimits)},
 		{"  lease", fmt.Sprintf("%d s", t.LeaseSeconds)},
+		{"  files", textIf(t.Files, "travel with their objects, in both directions")},
+		{"  routing", textIf(t.Routing, "the partner may share your objects within its organization")},
+		{"  routing", textIf(t.ReceiveRouting, "you may share the partner's objects within your organization")},
 	}
+}
+
+// textIf returns a text, or nothing for a row that is left out.
+func textIf(applies bool, text string) string {
+	if !applies {
+		return ""
+	}
+
+	return text
 }
 
 func nextStep(c *connector.Connector) string {
@@ -104,6 +118,9 @@ func statusRows(s *connector.Status) [][]string {
 	add("purge", s.Purge != "", "%s by the partner", s.Purge)
 	add("lease left", s.LeaseLeft > 0, "%d s", s.LeaseLeft)
 	add("backlog", s.Backlog > 0, "%s, the oldest for %d s", count(s.Backlog, "change", "changes"), s.BacklogAge)
+	add("files waiting", s.FilesWaiting > 0, "%d", s.FilesWaiting)
+	add("unconfirmed purges", s.UnconfirmedPurges > 0, "%d", s.UnconfirmedPurges)
+
 	add("comparing", s.Comparing, "yes")
 	if p := s.Problem; p != nil {
 		add("problem", true, "%s: %s; nothing is sent until weir connector retry", p.Code, p.Detail)

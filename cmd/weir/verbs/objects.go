@@ -52,7 +52,7 @@ func summarize(items []json.RawMessage) objectSummary {
 
 // objectColumns returns the columns for a list: the members of one type, or a summary of the data of several, and the paths of the query.
 func (l *lookup) objectColumns(in *objects.ListInput, s objectSummary) []string {
-	columns := []string{"id", "draft?!", "erased?!"}
+	columns := []string{"id", "draft?!", "erased?!", "origin.redacted?!", "origin.outdated?!"}
 	if in.Type == "" {
 		columns = append(columns, "type!")
 	}

@@ -75,14 +75,40 @@ var Acknowledge = op.NewCommand(Ops, op.Spec[AcknowledgeInput, op.Nothing]{
 	if bad != nil {
 		return op.Nothing{}, bad
 	}
+
+	if !feature.PartnerRecords.Enabled(tx) {
+		for i := range r.Exceptions {
+			r.Exceptions[i].Pointer = ""
+		}
+	}
+
 	facts := append(append(r.batch.facts(), fault.Member{Name: "batch", Value: r.Batch}), connector.FactsOf(r.statement)...)
 	r.batch.Acknowledged = c.Record(tx, op.System, ActionAcknowledge, &op.Body{Text: op.JSON(wire.Encode(r.Receipt)), Attachment: state.MustMarshal(&in.Statement)}, facts...)
 	r.batch.put(tx)
 	if sent, ok := BatchAt(tx, r.batch.Sequence); ok {
 		f.Out.Outcomes = f.Out.Outcomes.Plus(outcomes(sent, &r.Receipt))
+		r.follow(tx, f, sent)
 	}
 	f.Log, f.Out.InFlight, f.Out.ReceiptAt = r.statement.Head, nil, tx.Time()
 	settle(tx, &f.Out, f.Out.Position)
 	f.Save(tx)
 	return op.Nothing{}, nil
 })
+
+// follow records the purges that the receipt confirms, and the files whose bytes it asks for.
+func (r *Confirmation) follow(tx *op.Tx, f *connector.Flow, sent *wire.Batch) {
+	for i := range sent.Items {
+		item := &sent.Items[i]
+		if !bool(item.Purge) && !item.IsFile() {
+			continue
+		}
+
+		state.Charge(tx, state.RecordWork)
+		switch outcome, code := r.Outcome(item); {
+		case bool(item.Purge) && outcome == wire.Withdrawn && code == wire.CodePurged:
+			advancePurge(tx, f, urn.ID(item.ObjectID), purgeConfirmed)
+		case item.IsFile() && outcome == wire.Unchanged && code == wire.CodeBytesMissing:
+			startAwaiting(tx, f, urn.ID(item.ObjectID), r.batch.Acknowledged)
+		}
+	}
+}

@@ -134,6 +134,8 @@ var Commit = op.NewCommand(Ops, op.Spec[CommitInput, Committed]{
 			f.Out.Upto, f.Out.Comparing, b.dropped = p.Upto, !p.Done, b.dropped.Plus(p.Dropped)
 		}
 	}
+
+	in.follow(tx, f, done, b.Items)
 	f.Out.Dropped = f.Out.Dropped.Plus(b.dropped)
 	if w := f.Out.Withdrawal; w != nil && !f.Out.Comparing {
 		f.Out.Withdrawal = &connector.Withdrawal{Since: max(w.Since, f.Out.Again), Revision: w.Revision, Skipped: f.Out.Again != 0}
@@ -152,6 +154,22 @@ var Commit = op.NewCommand(Ops, op.Spec[CommitInput, Committed]{
 	f.Save(tx)
 	return done, nil
 })
+
+// follow updates the rows of the files and the purges that a command has handled.
+func (in *CommitInput) follow(tx *op.Tx, f *connector.Flow, done Committed, items []wire.Item) {
+	for _, change := range in.Changes[:done.Changes] {
+		endAwaiting(tx, f, change.ObjectID)
+	}
+
+	for i := range items {
+		id := urn.ID(items[i].ObjectID)
+		endAwaiting(tx, f, id)
+
+		if items[i].Purge {
+			advancePurge(tx, f, id, PurgeSent)
+		}
+	}
+}
 
 // builder collects the items of a batch.
 type builder struct {
@@ -172,7 +190,7 @@ func newBuilder(s *Selection, last wire.Mark, redacted []Redacted) *builder {
 // add adds the item for an object, if it needs one, and reports whether there was room. held reports that the partner may have the
 // object whatever its type. Otherwise the ID of an object that could never leave stays here too.
 func (b *builder) add(id string, held bool) bool {
-	terms := &b.selection.terms
+	terms := &b.selection.terms.Send
 	if b.seen[id] || !wire.IsObjectID(id) {
 		return true
 	}
@@ -184,6 +202,8 @@ func (b *builder) add(id string, held bool) bool {
 	if reason != "" { // otherwise the access decision was charged
 		state.Charge(b.selection.view, state.RecordWork)
 	}
+
+	item.Purge = wire.Flag(reason != "" && purges.Has(b.selection.view, purges.Key(b.selection.connector.ID, urn.ID(id))))
 	switch {
 	case reason == "":
 		x, mask := b.selection.newest(h)
@@ -195,11 +215,12 @@ func (b *builder) add(id string, held bool) bool {
 		}
 		b.size, b.escaped = size, escaped
 		item.Kind, item.Type, item.Version, item.Commitment, item.Redacted = wire.KindObject, h.Type, c.Version, c.Commitment, mask != nil
-	case held:
+		item.ParentID = wire.Text(h.ParentID)
+	case held, bool(item.Purge):
 	case reason != reasonGone:
 		b.dropped[reason]++
 		return true
-	case h == nil || b.selection.judgeType(h.Type) != "":
+	case h == nil || (!h.IsFile() && b.selection.judgeType(h.Type) != ""):
 		return true
 	}
 	b.Items, b.seen[id] = append(b.Items, item), true

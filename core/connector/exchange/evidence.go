@@ -63,6 +63,11 @@ var ObjectEvidence = op.NewQuery(Ops, op.Spec[EvidenceInput, wire.ObjectEvidence
 	if !ok {
 		return none, op.NotFound()
 	}
+
+	if x.Outdated { // it repeats the version before it, which has the receipt
+		x, _ = objects.FindVersion(v, h.ID, x.Number-1)
+	}
+
 	out := x.Output(v, objects.Recipient{Verbatim: true})
 	if out.Err != nil {
 		return none, fault.New(fault.NotFound, "the content of this version was destroyed")
@@ -104,7 +109,7 @@ func (in *EvidenceInput) connector(v *op.View, h *objects.Header) (*connector.Ro
 		return connector.FindManaged(v, "read", h.ConnectorID())
 	}
 	var found []*connector.Row
-	for scope := range tenancy.SharedInto(v.Now, h.ID) {
+	for scope := range tenancy.SharedInto(v.Now, h.Granting(v.Now).ID) {
 		if c, ok := connector.Find(v, connector.OfOutgoing(scope)); ok {
 			if _, err := connector.FindManaged(v, "read", c.ID); err == nil {
 				found = append(found, c)
@@ -128,7 +133,7 @@ func (in *EvidenceInput) find(v state.View, c *connector.Row, h *objects.Header,
 		direction, id, version = Received, h.Origin.ObjectID, x.OriginVersion
 	}
 	starts := []uint64{cmp.Or(in.Sequence, firstSince(v, c.ID, x.CreatedAt))}
-	if p, shared := tenancy.Projected(v, c.OutgoingScopeID(), h.ID); shared && p.ProjectedAt > x.CreatedAt && in.Sequence == 0 {
+	if p, shared := tenancy.Projected(v, c.OutgoingScopeID(), h.Granting(v).ID); shared && p.ProjectedAt > x.CreatedAt && in.Sequence == 0 {
 		starts = slices.Insert(starts, 0, firstSince(v, c.ID, p.ProjectedAt))
 	}
 	for _, start := range starts {

@@ -2,11 +2,14 @@ package exchange
 
 import (
 	"encoding/hex"
+	"iter"
 
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/connector"
 	"github.com/weir-store/weir/core/connector/wire"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
@@ -25,8 +28,14 @@ type Import struct {
 	Withdrawn  bool     `cbor:"8,keyasint,omitempty"`
 	// Receipt is the entry that confirmed the version.
 	Receipt uint64 `cbor:"9,keyasint"`
-	// KeyRef names the key of the content, unless that is the connector's first one.
+	// KeyRef names the shared key at the time of the version, unless that is the connector's first one.
 	KeyRef string `cbor:"10,keyasint,omitempty"`
+	// ParentID is set for a file: the copy that it belongs to.
+	ParentID urn.ID `cbor:"11,keyasint,omitempty"`
+	// Purged reports that the copy was purged, and is refused for good. It is then Withdrawn too.
+	Purged bool `cbor:"12,keyasint,omitempty"`
+	// Outdated reports that a later version was not stored.
+	Outdated bool `cbor:"13,keyasint,omitempty"`
 }
 
 func importKey(id, origin urn.ID) key.Key { return state.Key(key.ConnectorImport, id, origin) }
@@ -48,8 +57,63 @@ func laterKey(c *connector.Row) string {
 	return c.KeyRef
 }
 
+// exists reports whether the copy is neither withdrawn nor purged. The purge of an import leaves the rows of its files.
+func (i *Import) exists(v state.View) bool {
+	return !i.Withdrawn && (i.ParentID == "" || objects.CheckErased(v, i.ParentID) == nil)
+}
+
 // held reports whether the copy is there and can be decrypted.
-func (i *Import) held(c *connector.Row) bool { return !i.Withdrawn && i.KeyRef == laterKey(c) }
+func (i *Import) held(v state.View, c *connector.Row) bool {
+	switch {
+	case i.Withdrawn:
+		return false
+	case !feature.PartnerRecords.Enabled(v):
+		return i.KeyRef == laterKey(c)
+	}
+
+	return objects.HasOwnKey(v, i.ObjectID) || (i.KeyRef == laterKey(c) && objects.HasContentKey(v, c.KeyRef))
+}
+
+func commitmentOf(item *wire.Item) (commitment [32]byte) {
+	_, _ = hex.Decode(commitment[:], []byte(item.Commitment)) // the statement is valid
+
+	return commitment
+}
+
+// has reports whether the import has got the version in an item.
+func (i *Import) has(item *wire.Item) bool {
+	return i.Version == item.Version && i.Commitment == commitmentOf(item)
+}
+
+// isNewerThan reports whether the import has got a later version. A later epoch may go back, because the partner was
+// restored.
+func (i *Import) isNewerThan(item *wire.Item, epoch uint64) bool {
+	return i.Epoch == epoch && i.Version > item.Version
+}
+
+// supersedes reports whether an item adds nothing to the import.
+func (i *Import) supersedes(v state.View, c *connector.Row, item *wire.Item, epoch uint64) bool {
+	return i.isNewerThan(item, epoch) || (i.has(item) && !i.Outdated && i.held(v, c))
+}
+
+// isNarrowedBy reports whether an item shows that the partner has begun to hide fields, or hides other ones. That
+// withdraws the earlier versions, which have them.
+func (i *Import) isNarrowedBy(item *wire.Item) bool {
+	return item.Redacted && !i.Withdrawn && (!i.Redacted || (i.Version == item.Version && !i.has(item)))
+}
+
+// importOf returns the row of an import. The header of a file must come from objects.Find.
+func importOf(v state.View, h *objects.Header) (*Import, bool) {
+	return imports.Get(v, importKey(h.ConnectorID(), h.Origin.ObjectID))
+}
+
+// importsAfter returns the rows of a connector after an origin, which may be empty.
+func importsAfter(v state.View, id, origin urn.ID) iter.Seq[*Import] {
+	return imports.After(v, origin, id)
+}
+
+// IsRedacted is objects.Wiring.IsRedactedImport.
+func IsRedacted(v state.View, h *objects.Header) bool { return state.OrZero(importOf(v, h)).Redacted }
 
 // HasReceipt reports whether the entry that confirmed the import is a receipt of its connector, or was pruned.
 func (i *Import) HasReceipt(v state.View) bool {
@@ -86,8 +150,8 @@ func Compare(v state.View, c *connector.Row, in *wire.CompareRequest) (wire.Comp
 	for remaining := more(); ; {
 		held := []wire.Held{}
 		for read := 0; remaining && len(held) < wire.IntervalSize && read < most; read, remaining = read+1, more() {
-			if i := rows.Row(); !i.Withdrawn {
-				if !i.held(c) {
+			if i := rows.Row(); i.exists(v) {
+				if i.Outdated || !i.held(v, c) {
 					i.Commitment = [32]byte{} // so that the partner sends or withdraws it
 				}
 				held = append(held, wire.Held{ObjectID: string(i.OriginID), Version: i.Version, Commitment: hex.EncodeToString(i.Commitment[:])})

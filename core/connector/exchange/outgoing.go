@@ -3,6 +3,7 @@ package exchange
 import (
 	"bytes"
 	"encoding/hex"
+	"iter"
 	"slices"
 
 	"github.com/weir-store/weir/core/access"
@@ -28,12 +29,12 @@ const (
 type Selection struct {
 	view      *op.View
 	connector *connector.Row
-	terms     wire.Direction
+	terms     connector.Terms
 }
 
 // Select returns the selection of a connector.
 func Select(v *op.View, c *connector.Row) *Selection {
-	return &Selection{view: v, connector: c, terms: c.Terms(v).Send}
+	return &Selection{view: v, connector: c, terms: c.Terms(v)}
 }
 
 // judge returns the header of an object, and the reason why it may not leave, or "".
@@ -42,6 +43,11 @@ func (s *Selection) judge(id urn.ID) (*objects.Header, string) {
 	if !ok {
 		return nil, reasonGone
 	}
+
+	if h.IsFile() {
+		return s.judgeFile(h)
+	}
+
 	p, ok := tenancy.Projected(s.view, s.connector.OutgoingScopeID(), id)
 	if !ok {
 		return nil, reasonGone
@@ -64,9 +70,9 @@ func (s *Selection) Allows(id urn.ID) bool {
 	return reason == ""
 }
 
-// Left reports whether an object of the outgoing scope is deleted, or not shared any more.
+// Left reports whether an object of the outgoing scope, or its file, is deleted, or not shared any more.
 func Left(v state.View, outgoing, object urn.ID) bool {
-	p, shared := tenancy.Projected(v, outgoing, object)
+	p, shared := tenancy.Projected(v, outgoing, objects.Granting(v, object))
 	h, ok := objects.Find(v, object)
 	return !shared || !p.Live() || !ok || h.Lifecycle != objects.Active
 }
@@ -87,7 +93,7 @@ func (s *Selection) judgeType(name string) string {
 	if wire.IsReserved(name) {
 		return reasonReserved
 	}
-	if _, ok := s.terms.Find(name); !ok {
+	if _, ok := s.terms.Send.Find(name); !ok {
 		return wire.CodeTypeNotAllowed
 	}
 	return ""
@@ -126,13 +132,15 @@ func Concerns(v state.View, c *connector.Row, b *rules.Binding) bool {
 	case rules.TargetObjectType:
 		terms := c.Terms(v)
 		_, sent := terms.Send.Find(b.TargetID)
+		sent = sent || (terms.Files && b.TargetID == objects.FileType)
+
 		return sent || slices.ContainsFunc(terms.Receive.Types, func(t wire.Type) bool { return t.As == b.TargetID })
 	case rules.TargetObject:
 		h, ok := objects.Find(v, target)
 		if !ok {
 			return false
 		}
-		_, shared := tenancy.Projected(v, c.OutgoingScopeID(), h.ID)
+		_, shared := tenancy.Projected(v, c.OutgoingScopeID(), h.Granting(v).ID)
 		return shared || h.OwnerID == c.PrincipalID()
 	}
 	return target == c.ID || target == c.PrincipalID() || target == c.OutgoingScopeID() ||
@@ -184,13 +192,16 @@ type Part struct {
 	Last string
 }
 
-// Scan reads up to limit shares with IDs below and above the given ones; an empty bound does not limit.
-func (s *Selection) Scan(below, above string, limit int) Part {
-	part := Part{Dropped: connector.Counts{}}
-	rows := tenancy.Listed(s.view, s.connector.OutgoingScopeID(), op.ObjectQuery{After: urn.ID(below), Reverse: true})
-	defer rows.Close()
-	for read := 1; rows.Next() && string(rows.Row().ObjectID) > above; read++ {
-		id := rows.Row().ObjectID
+// Scan reads up to limit shares and files with IDs below and above the given ones; an empty bound does not limit. files
+// has the result of a FileSearch in ascending order.
+func (s *Selection) Scan(below, above string, limit int, files ...[16]byte) Part {
+	part, read := Part{Dropped: connector.Counts{}}, 0
+
+	for id := range s.descending(urn.ID(below), files) {
+		if string(id) <= above {
+			break
+		}
+
 		switch h, reason := s.judge(id); reason {
 		case "":
 			part.Objects = append(part.Objects, wire.Held{ObjectID: string(id), Version: h.Version, Commitment: s.summarize(s.newest(h)).Commitment})
@@ -198,10 +209,51 @@ func (s *Selection) Scan(below, above string, limit int) Part {
 		default:
 			part.Dropped[reason]++
 		}
-		if read == limit {
+
+		if read++; read == limit {
 			part.Last = string(id)
 			break
 		}
 	}
+
 	return part
 }
+
+// descending merges the shares and the ascending files below an ID, which may be empty.
+func (s *Selection) descending(below urn.ID, files [][16]byte) iter.Seq[urn.ID] {
+	return func(yield func(urn.ID) bool) {
+		if bound, ok := below.Bytes(); ok {
+			end, _ := slices.BinarySearchFunc(files, bound, CompareIDs)
+			files = files[:end]
+		}
+
+		yieldFilesAbove := func(id urn.ID) bool {
+			for ; len(files) > 0; files = files[:len(files)-1] {
+				file := urn.FromBytes(urn.PrefixObject, files[len(files)-1])
+				if file < id {
+					break
+				}
+
+				if !yield(file) {
+					return false
+				}
+			}
+
+			return true
+		}
+
+		rows := tenancy.Listed(s.view, s.connector.OutgoingScopeID(), op.ObjectQuery{After: below, Reverse: true})
+		defer rows.Close()
+
+		for rows.Next() {
+			if id := rows.Row().ObjectID; !yieldFilesAbove(id) || !yield(id) {
+				return
+			}
+		}
+
+		yieldFilesAbove("")
+	}
+}
+
+// CompareIDs orders the results of a FileSearch.
+func CompareIDs(a, b [16]byte) int { return bytes.Compare(a[:], b[:]) }

@@ -1,15 +1,11 @@
 package exchange
 
 import (
-	"encoding/base64"
-	"slices"
-
-	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/connector"
 	"github.com/weir-store/weir/core/connector/wire"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/feature"
-	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy/growth"
@@ -55,54 +51,12 @@ func CheckBatch(v state.View, c *connector.Row, f *connector.Flow, g wire.Growth
 	return a, nil
 }
 
-// Sealed is the content of an item as it enters the log.
-type Sealed struct {
-	Size uint64 `json:"size,omitempty" op:"max=524288" doc:"the length of the content"`
-	Data string `json:"data,omitempty" doc:"the encrypted content in base64; absent if there is none to store"`
-	Code string `json:"code,omitempty" op:"enum=absent|contract-violation" doc:"why there is none"`
-}
-
-// Seal verifies the contents of the batch and encrypts them. The result has one member for each item.
-func (a *Arrival) Seal(contents []wire.Content, key *objects.ContentKey, nonce func() [12]byte) ([]Sealed, *fault.Fault) {
-	sealed, total := make([]Sealed, len(a.Items)), 0
-	for i := range a.Items {
-		item := &a.Items[i]
-		if item.Kind != wire.KindObject {
-			continue
-		}
-		at := slices.IndexFunc(contents, func(c wire.Content) bool { return c.Number == item.Number })
-		if at < 0 {
-			return nil, wire.Invalid(wire.StepContents, "an item has no content")
-		}
-		if contents[at].Absent {
-			sealed[i].Code = wire.CodeAbsent
-			continue
-		}
-		salt, f := contents[at].Open(item)
-		if f != nil {
-			return nil, f
-		}
-		data := []byte(contents[at].Data)
-		total += len(data)
-		if total > wire.MaxContent {
-			return nil, fault.New(fault.PayloadTooLarge, "a batch has at most %d bytes of content", wire.MaxContent)
-		}
-		sealed[i].Size = uint64(len(data))
-		if canonical, f := canon.Canonical(data); f != nil || canonical[0] != '{' || len(data) > wire.MaxObject {
-			sealed[i].Code = wire.CodeContractViolation
-			continue
-		}
-		sealed[i].Data = base64.StdEncoding.EncodeToString(key.Seal(nonce(), salt, data))
-	}
-	return sealed, nil
-}
-
 // ReceiveInput is a batch of the partner with its sealed contents.
 type ReceiveInput struct {
 	ID        urn.ID         `json:"id" op:"required,id=con" doc:"the connector"`
 	Growth    wire.Growth    `json:"growth" op:"required" doc:"the proof that the partner's log grew"`
 	Statement wire.Statement `json:"statement" op:"required" doc:"the batch"`
-	KeyRef    string         `json:"key_ref" op:"required" doc:"the key of the contents"`
+	KeyRef    string         `json:"key_ref,omitempty" doc:"the shared key of the contents; absent if each has its own"`
 	Contents  []Sealed       `json:"contents" op:"required,max=256" doc:"one element for each item"`
 }
 
@@ -115,11 +69,13 @@ type Reception struct {
 // Receive applies a batch of the partner, and writes its receipt.
 var Receive = op.NewCommand(Ops, op.Spec[ReceiveInput, Reception]{
 	Name:    "receive",
+	Schema:  2,
 	Since:   feature.Connectors,
 	Summary: "Apply a batch of the partner, and write the receipt.",
 	Access:  op.Internal(wire.ActionReceipt),
 	Faults: []fault.Code{
 		fault.NotFound, fault.NotActive, fault.StatementInvalid, fault.GrowthMismatch, fault.Gap, fault.StaleEpoch, fault.RateLimited,
+		fault.MalformedRequest,
 	},
 	Example: ReceiveInput{ID: connector.ExampleID, Statement: connector.ExampleStatement, KeyRef: string(connector.ExampleID), Contents: []Sealed{{Code: wire.CodeAbsent}}},
 	Result:  Reception{Receipt: 42, Revision: 97},
@@ -137,25 +93,39 @@ var Receive = op.NewCommand(Ops, op.Spec[ReceiveInput, Reception]{
 		return Reception{}, bad
 	case a.Receipt != 0:
 		return Reception{Receipt: a.Receipt, Revision: tx.Revision() - 1}, nil
-	case len(in.Contents) != len(a.Items) || in.KeyRef != c.KeyRef:
-		return Reception{}, fault.New(fault.NotActive, "the key of the connector has changed").With("state", c.State)
+	case len(in.Contents) != len(a.Items) || in.KeyRef != SharedKey(tx, c):
+		return Reception{}, keyChanged(c)
 	}
 	state.Charge(tx, len(a.Items)*2*state.RecordWork)
-	r := &receiver{tx: tx, connector: c, terms: c.Terms(tx).Receive, flow: f, epoch: a.Epoch}
-	if bad := Charge(&f.In, &r.terms, tx.Time(), in.Contents); bad != nil {
+	r := &receiver{tx: tx, connector: c, terms: c.Terms(tx), flow: f, epoch: a.Epoch}
+	if bad := Charge(&f.In, &r.terms.Receive, tx.Time(), in.Contents); bad != nil {
 		return Reception{}, bad
 	}
 	if e, found := r.contradiction(a); found {
 		c.KeepEvidence(tx, e)
 		return Reception{Revision: tx.Revision()}, nil
 	}
-	receipt := r.receive(a, in.Contents)
+
+	receipt, err := r.receive(a, in.Contents)
+	if keys.IsOutdated(err) {
+		err = keyChanged(c)
+	}
+
+	if err != nil {
+		return Reception{}, err
+	}
+
 	if growth.SelfRegistered(tx, growth.Creator(tx, c.OrgID)) {
 		_, written := tx.Writes()
 		growth.Writes.Spend(tx, growth.Account{Owner: c.OrgID}, int64(written+len(tx.Records())*growth.EntryBytes))
 	}
 	return Reception{Receipt: receipt, Revision: tx.Revision()}, nil
 })
+
+// keyChanged returns the fault for contents that were sealed for another state. The partner repeats the batch.
+func keyChanged(c *connector.Row) *fault.Fault {
+	return fault.New(fault.NotActive, "the key of the connector has changed").With("state", c.State)
+}
 
 // CheckBudget returns a fault if the organization of a connector has used up its budget of writes.
 func CheckBudget(v state.View, now state.Time, org urn.ID) *fault.Fault {

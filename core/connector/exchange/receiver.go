@@ -8,6 +8,9 @@ import (
 
 	"github.com/weir-store/weir/core/connector"
 	"github.com/weir-store/weir/core/connector/wire"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
+	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -19,12 +22,14 @@ import (
 type receiver struct {
 	tx        *op.Tx
 	connector *connector.Row
-	terms     wire.Direction
+	terms     connector.Terms
 	flow      *connector.Flow
 	epoch     uint64
 	changes   []op.ObjectChange
 	// written are the imports that wait for the sequence of the receipt, which follows the entries of new object types.
 	written []*Import
+	// uploaded is the size of the bytes that files have got.
+	uploaded int64
 }
 
 func (r *receiver) find(item *wire.Item) (*Import, bool) {
@@ -64,106 +69,191 @@ func (r *receiver) contradiction(a *Arrival) (connector.Evidence, bool) {
 }
 
 // receive gives each item its outcome, and returns the entry of the receipt.
-func (r *receiver) receive(a *Arrival, contents []Sealed) uint64 {
+func (r *receiver) receive(a *Arrival, contents []Sealed) (uint64, error) {
 	c, f := r.connector, r.flow
 	receipt := wire.Receipt{Batch: a.Statement.Hash(), Epoch: a.Epoch, First: a.First(), Last: a.Last(), Exceptions: []wire.Exception{}}
+
 	for i := range a.Items {
-		item := &a.Items[i]
-		e := wire.Exception{Number: item.Number}
-		switch item.Kind {
-		case wire.KindObject:
-			e.Outcome, e.Code = r.store(item, &contents[i])
-		case wire.KindWithdraw:
-			r.withdraw(item)
-		default:
-			e.Outcome = wire.Unsupported
+		e, err := r.apply(&a.Items[i], &contents[i])
+		if err != nil {
+			return 0, err
 		}
+
 		if e.Outcome != "" {
+			e.Number = a.Items[i].Number
 			receipt.Exceptions = append(receipt.Exceptions, e)
 		}
 	}
+
 	row := &batch{ConnectorID: c.ID, Direction: Received, Epoch: a.Epoch, First: a.First(), Last: a.Last(), At: r.tx.Time()}
 	body := &op.Body{Text: op.JSON(wire.Encode(receipt)), Attachment: state.MustMarshal(&a.Statement.Statement), Changes: r.changes}
 	row.Sequence = c.Record(r.tx, c.PrincipalID(), wire.ActionReceipt, body, append(row.facts(), connector.FactsOf(a.Statement)...)...)
 	row.put(r.tx)
+
 	for _, i := range r.written {
 		i.Receipt = cmp.Or(i.Receipt, row.Sequence)
 		imports.Insert(r.tx.Tx, i)
 	}
+
 	f.Log, f.In.Last, f.In.Outcomes = a.Statement.Head, wire.Mark{Epoch: a.Epoch, Number: a.Last()}, f.In.Outcomes.Plus(outcomes(&a.Batch, &receipt))
 	f.Save(r.tx)
-	return row.Sequence
+
+	return row.Sequence, nil
 }
 
-// store applies a version of an object. It returns the outcome and its code, or "" if it was applied.
-func (r *receiver) store(item *wire.Item, content *Sealed) (outcome, code string) {
-	c := r.connector
-	terms, allowed := r.terms.Find(item.Type)
-	if !allowed {
-		return wire.Rejected, wire.CodeTypeNotAllowed
+// apply applies an item. The exception is empty for the default outcome. An error undoes the batch.
+func (r *receiver) apply(item *wire.Item, content *Sealed) (wire.Exception, error) {
+	switch {
+	case item.Kind == wire.KindWithdraw:
+		return r.withdraw(item)
+	case item.Kind != wire.KindObject:
+		return wire.Exception{Outcome: wire.Unsupported}, nil
+	case !feature.PartnerRecords.Enabled(r.tx):
+		return r.store(item, content)
 	}
-	if _, own := tenancy.Projected(r.tx, c.OutgoingScopeID(), urn.ID(item.ObjectID)); own {
-		return wire.Rejected, wire.CodeLoop
-	}
-	next := objects.Import{
-		Type: terms.As, OwnerID: c.PrincipalID(), OrgID: c.OrgID, OriginID: urn.ID(item.ObjectID), OriginVersion: item.Version, Size: content.Size, KeyRef: c.KeyRef,
-	}
-	commitment, _ := hex.DecodeString(item.Commitment) // the statement is valid
-	copy(next.Commitment[:], commitment)
-	action := "create"
+
 	row, known := r.find(item)
-	if known && row.supersedes(c, &next, r.epoch) {
-		return wire.Unchanged, ""
+	if known && row.Purged {
+		return rejected(wire.CodePurged), nil
 	}
-	if content.Code == wire.CodeAbsent {
-		return wire.Unchanged, wire.CodeAbsent
+
+	store := r.store
+	if item.IsFile() {
+		store = r.storeFile
 	}
-	var err error
-	if next.Sealed, err = base64.StdEncoding.DecodeString(content.Data); err != nil || content.Code != "" {
-		return wire.Rejected, wire.CodeContractViolation
+
+	e, err := store(item, content)
+	if err == nil && known && (e.Outcome == wire.Rejected || e.Outcome == wire.Unchanged) {
+		err = r.keepBack(item)
 	}
+
+	return e, err
+}
+
+func rejected(code string) wire.Exception { return wire.Exception{Outcome: wire.Rejected, Code: code} }
+
+func unchanged(code string) wire.Exception {
+	return wire.Exception{Outcome: wire.Unchanged, Code: code}
+}
+
+// store applies a version of an object.
+func (r *receiver) store(item *wire.Item, content *Sealed) (none wire.Exception, _ error) {
+	c := r.connector
+	terms, allowed := r.terms.Receive.Find(item.Type)
+	row, known := r.find(item)
+	if !allowed || (known && row.ParentID != "") {
+		return rejected(wire.CodeTypeNotAllowed), nil
+	}
+
+	if _, own := tenancy.Projected(r.tx, c.OutgoingScopeID(), urn.ID(item.ObjectID)); own {
+		return rejected(wire.CodeLoop), nil
+	}
+
+	if known && row.supersedes(r.tx, c, item, r.epoch) {
+		return unchanged(""), nil
+	}
+
+	next, e := r.newVersion(item, content, terms.As)
+	if e.Outcome != "" {
+		return e, nil
+	}
+
+	action := "create"
 	if known {
 		// The type of an object never changes, so a new name in the terms applies to new imports only.
 		h, _ := objects.Find(r.tx, row.ObjectID)
 		next.ID, next.Type = h.ID, h.Type
+		next.Restarts = row.isNarrowedBy(item)
 		if !row.Withdrawn {
 			action = "update"
 		}
 	}
-	if r.denied(action, &next) {
-		r.flow.In.Denied = true
-		return wire.Rejected, wire.CodeDeniedByRule
+
+	if r.denied(action, next) {
+		return rejected(wire.CodeDeniedByRule), nil
 	}
-	h, f := objects.PutImport(r.tx, next)
-	if f != nil {
-		return wire.Rejected, wire.CodeTypeNotAllowed
+
+	if known && row.Withdrawn && isClearing(r.tx, row.ObjectID) {
+		return none, fault.New(fault.RateLimited, "the files of a withdrawn object are still being removed").With(MemberWait, uint64(1))
 	}
-	if !known {
-		r.flow.In.Imports++
+
+	h, f := objects.PutImport(r.tx, *next)
+	switch {
+	case keys.IsOutdated(f.ErrorOrNil()):
+		return none, f
+	case f != nil:
+		return rejected(wire.CodeTypeNotAllowed), nil
 	}
-	r.write(item, action, h, &Import{
-		ConnectorID: c.ID, OriginID: next.OriginID, ObjectID: h.ID, Version: item.Version, Commitment: next.Commitment, Epoch: r.epoch,
-		Redacted: item.Redacted, KeyRef: laterKey(c),
-	})
-	return "", ""
+
+	r.stored(item, action, h)
+	if action == "create" && r.terms.Files {
+		return wire.Exception{Outcome: wire.Applied, Code: wire.CodeNew}, nil
+	}
+
+	return none, nil
 }
 
-// supersedes reports whether a version adds nothing to the import. A later epoch may go back, because the partner was restored.
-func (i *Import) supersedes(c *connector.Row, next *objects.Import, epoch uint64) bool {
-	return i.Epoch == epoch && i.Version > next.OriginVersion || i.held(c) && i.Version == next.OriginVersion && i.Commitment == next.Commitment
+// newVersion returns the version in an item, or the exception if it has no content to store.
+func (r *receiver) newVersion(item *wire.Item, content *Sealed, typ string) (*objects.Import, wire.Exception) {
+	if content.Code == wire.CodeAbsent {
+		return nil, unchanged(wire.CodeAbsent)
+	}
+
+	sealed, err := base64.StdEncoding.DecodeString(content.Data)
+	if err != nil || content.Code != "" {
+		r.flow.In.Denied = r.flow.In.Denied || r.connector.Checks
+		return nil, wire.Exception{Outcome: wire.Rejected, Code: wire.CodeContractViolation, Pointer: wire.Text(content.Pointer)}
+	}
+
+	c := r.connector
+
+	return &objects.Import{
+		Type: typ, OwnerID: c.PrincipalID(), OrgID: c.OrgID, OriginID: urn.ID(item.ObjectID), OriginVersion: item.Version,
+		Size: content.Size, Commitment: commitmentOf(item), KeyRef: SharedKey(r.tx, c), Key: content.Key, Sealed: sealed,
+		Redacted: item.Redacted && feature.PartnerRecords.Enabled(r.tx),
+	}, wire.Exception{}
 }
 
+// denied reports whether a rule denies an action on an import, and notes that for the next change of the rules.
 func (r *receiver) denied(action string, i *objects.Import) bool {
 	target := op.Target{Entity: op.EntityObject, ID: i.ID, Type: i.Type, OrgID: i.OrgID}
+	if i.ParentID != "" && i.ID == "" {
+		target = op.FileOf(i.ParentID)
+	}
+
 	_, denied := r.tx.Authorizer.DeniedByRule(r.tx, op.Request{Principal: i.OwnerID, Action: action, Target: target, Time: r.tx.Time()})
+	r.flow.In.Denied = r.flow.In.Denied || denied
+
 	return denied
 }
 
-func (r *receiver) withdraw(item *wire.Item) {
-	if row, ok := r.find(item); ok && !row.Withdrawn {
-		row.Withdrawn = true
-		r.write(item, "delete", objects.WithdrawImport(r.tx, row.ObjectID), row)
+// stored notes that an import has got the version in an item.
+func (r *receiver) stored(item *wire.Item, action string, h *objects.Header) {
+	if h.Version == 1 {
+		r.flow.In.Imports++
 	}
+
+	r.write(item, action, h, &Import{
+		ConnectorID: r.connector.ID, OriginID: urn.ID(item.ObjectID), ObjectID: h.ID, ParentID: h.ParentID,
+		Version: item.Version, Commitment: commitmentOf(item), Epoch: r.epoch, Redacted: item.Redacted, KeyRef: laterKey(r.connector),
+	})
+}
+
+// keepBack follows an item that was not applied. The copy must not look current then, nor show a field that the partner
+// now hides.
+func (r *receiver) keepBack(item *wire.Item) error {
+	row, _ := r.find(item)
+
+	switch {
+	case !row.exists(r.tx) || row.isNewerThan(item, r.epoch) || row.has(item):
+	case row.isNarrowedBy(item):
+		return r.remove(item, row)
+	case !row.Outdated:
+		row.Outdated = true
+		r.write(item, "update", objects.MarkOutdated(r.tx, row.ObjectID), row)
+	}
+
+	return nil
 }
 
 func (r *receiver) write(item *wire.Item, action string, h *objects.Header, row *Import) {

@@ -39,11 +39,15 @@ type Item struct {
 	Number    uint64     `json:"number" doc:"the number in the epoch"`
 	Kind      string     `json:"kind" doc:"object or withdraw"`
 	ObjectID  string     `json:"object_id,omitempty" doc:"the object, by its ID at the sender"`
+	ParentID  string     `json:"parent_id,omitempty" doc:"for a file, the object that it belongs to, by its ID at the sender"`
+	Purge     bool       `json:"purge,omitempty" doc:"whether the withdrawal asks for a purge, which the code purged confirms"`
+	Redacted  bool       `json:"redacted,omitempty" doc:"whether the sender has hidden fields"`
 	ImportID  urn.ID     `json:"import_id,omitempty" doc:"its copy in this cluster"`
 	Type      string     `json:"type,omitempty" doc:"its type at the sender"`
 	Version   uint64     `json:"version,omitempty" doc:"its version at the sender"`
 	Outcome   string     `json:"outcome" doc:"applied, unchanged, withdrawn, unsupported or rejected; pending without a receipt; withheld, with zeros as numbers, for an object that may not leave"`
 	Code      string     `json:"code,omitempty" doc:"the reason for the outcome"`
+	Pointer   string     `json:"pointer,omitempty" doc:"for contract-violation, the place that violates a schema of the receiver"`
 	Sequence  uint64     `json:"sequence" doc:"the audit entry of the batch or the receipt in this cluster"`
 }
 
@@ -54,7 +58,10 @@ func (Item) Columns() []string {
 
 // TableColumns implements op.Listed.
 func (Item) TableColumns() []string {
-	return []string{"at", "direction", "object_id", "outcome!", "code!", "version", "epoch", "number"}
+	return []string{
+		"at", "direction", "object_id", "outcome!", "code!", "pointer?!", "purge?!",
+		"version", "epoch", "number",
+	}
 }
 
 // text returns the body of the batch statement; false if it was compacted.
@@ -84,9 +91,16 @@ func (b *batch) items(v state.View) []Item {
 		items[n] = Item{At: b.At, Direction: b.Direction, Epoch: b.Epoch, Number: i.Number, Kind: "unknown", Outcome: Unconfirmed, Sequence: b.Sequence}
 		if i.Kind == wire.KindObject || i.Kind == wire.KindWithdraw {
 			items[n].Kind, items[n].ObjectID, items[n].Type, items[n].Version = i.Kind, i.ObjectID, i.Type, i.Version
+			items[n].ParentID = string(i.ParentID)
+			items[n].Purge = bool(i.Purge)
+			items[n].Redacted = i.Redacted
 		}
+
 		if confirmed {
-			items[n].Outcome, items[n].Code = receipt.Outcome(&i)
+			e := receipt.About(&i)
+			items[n].Outcome = e.Outcome
+			items[n].Code = e.Code
+			items[n].Pointer = string(e.Pointer)
 		}
 	}
 	for _, change := range body.Changes {

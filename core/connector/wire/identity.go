@@ -27,7 +27,7 @@ type Identity struct {
 	Protocols  []uint64 `json:"protocols" doc:"the supported versions of the protocol"`
 	TLSKeys    []string `json:"tls_keys" doc:"the pins of the TLS keys, oldest first"`
 	WitnessKey string   `json:"witness_key,omitempty" doc:"the key that cosigns the checkpoints of partners"`
-	Extensions Names    `json:"extensions,omitempty" op:"schema=2,since=13" doc:"the supported extensions of the protocol"`
+	Extensions Names    `json:"extensions,omitempty" doc:"the supported extensions of the protocol"`
 }
 
 func (i *Identity) valid() bool {

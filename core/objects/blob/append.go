@@ -87,7 +87,7 @@ func (u *upload) checkNext(offset int64) error {
 	switch {
 	case offset != u.Offset:
 		return fault.New(fault.OffsetMismatch, "the upload has %d bytes; continue at this offset", u.Offset).With("offset", u.Offset)
-	case u.Parts >= MaxParts && u.FileID == "":
+	case u.Parts >= MaxParts && u.FileID == "" && u.OriginID == "":
 		return fault.New(fault.LimitExceeded, "an upload can have %d parts; start it again with larger requests", MaxParts).With("limit", int64(MaxParts))
 	}
 	return nil
@@ -106,6 +106,10 @@ func add(tx *op.Tx, id urn.ID, body *op.Stored) (Upload, error) {
 		return Upload{}, TooLarge(u.Length - u.Offset)
 	}
 	u.Offset, u.Parts, u.Hash = body.End(), u.Parts+len(body.Parts), body.Hash
+	if u.OriginID != "" {
+		return u.Upload, (&Transfer{*u}).advance(tx, body)
+	}
+
 	if u.Offset == u.Length {
 		declared, err := u.askDeclared(tx)
 		if err = cmp.Or(checkSize(tx, u.Length), err); err == nil {

@@ -64,6 +64,21 @@ var Get = op.NewDownload(Ops, op.Spec[GetInput, op.Raw]{
 		return nil, err
 	}
 
+	out, err := LocateVersion(v, x, data)
+	if err != nil {
+		return nil, err
+	}
+
+	out.Name = in.Key[strings.LastIndexByte(in.Key, '/')+1:]
+	out.Inline = in.Inline
+	out.Version, out.Readable = etagOf(generation, version), check
+	out.View = h.TagView(v)
+	v.AuditContentRead(h.ReadRecord())
+	return out, nil
+})
+
+// LocateVersion returns the bytes of a version of a file, which has the given data.
+func LocateVersion(v *op.View, x *objects.Version, data op.JSON) (*op.Content, error) {
 	d := decode(data)
 	c, ok := findContent(v, x, d.SHA256)
 	if !ok {
@@ -75,12 +90,10 @@ var Get = op.NewDownload(Ops, op.Spec[GetInput, op.Raw]{
 		return nil, err
 	}
 
-	out.Download = op.Download{Name: in.Key[strings.LastIndexByte(in.Key, '/')+1:], ContentType: d.ContentType, SHA256: d.SHA256, Size: d.Size, Inline: in.Inline}
-	out.Version, out.Readable = etagOf(generation, version), check
-	out.View = h.TagView(v)
-	v.AuditContentRead(h.ReadRecord())
+	out.Download = op.Download{ContentType: d.ContentType, SHA256: d.SHA256, Size: d.Size}
+
 	return out, nil
-})
+}
 
 // checkBearer returns an error for a download by a link that a rule has ended.
 func checkBearer(v *op.View, file urn.ID) error {

@@ -2,6 +2,7 @@ package blob
 
 import (
 	"context"
+	"io"
 
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/objects"
@@ -9,11 +10,17 @@ import (
 	"github.com/weir-store/weir/core/state"
 )
 
-// Bodies is the service of the node that stores bytes which fit into one part, and reads them.
+// Bodies is the service of the node that stores bytes one part at a time, and reads them.
 type Bodies interface {
 	// Write encrypts data under a new key.
 	Write(ctx context.Context, data []byte) (op.Stored, error)
 	Read(ctx context.Context, c *op.Content) ([]byte, error)
+	// Open returns a reader of bytes of any size.
+	Open(ctx context.Context, c *op.Content) (io.ReadSeeker, error)
+	// Append encrypts the next part of an upload, and returns it with the running digest. Sum returns the SHA-256 of the
+	// bytes of an upload in hexadecimal.
+	Append(ctx context.Context, upload op.Stored, data []byte) (op.Stored, error)
+	Sum(upload op.Stored) (string, error)
 }
 
 // BodyNeeds is Spec.Needs of the operations that call Store, Locate or Bodies.Read.

@@ -65,6 +65,9 @@ type upload struct {
 	// SealedHeader is the header Upload-Metadata under the key of the upload. Credential is the key or the session that has sent it.
 	SealedHeader string `cbor:"12,keyasint,omitempty"`
 	Credential   urn.ID `cbor:"13,keyasint,omitempty"`
+	// OriginID is set for a Transfer that is not cancelled, and Digest is the keyed digest of its SHA-256.
+	OriginID urn.ID `cbor:"14,keyasint,omitempty"`
+	Digest   string `cbor:"15,keyasint,omitempty"`
 }
 
 var (
@@ -73,7 +76,8 @@ var (
 	unfinishedByParent = state.IndexOn(key.Declare(key.Space{ID: 0xE2D5, Layer: "objects", Name: "upload_parent", Volatile: true}),
 		func(u *upload) []any { return state.If(u.FileID == "", u.ParentID, u.ID) })
 	uploads = state.TableOn(key.Declare(key.Space{ID: 0xE26D, Layer: "objects", Name: "upload", Volatile: true}),
-		func(u *upload) []any { return []any{u.ID} }, unfinished, unfinishedByParent)
+		func(u *upload) []any { return []any{u.ID} }, unfinished, unfinishedByParent,
+		transfersByOrigin, transfersByParent, startedTransfers)
 
 	exampleUpload = Upload{ID: "upl_01890a5d0c1e7000a0000000000000f2", Offset: 0, Length: 6, ExpiresAt: sample.Time}
 )

@@ -52,7 +52,7 @@ func verifyVersion(v *op.View, x *objects.Version) (problem string) {
 
 // verifyHeader checks the stored header of a file. It needs the keyring to check the key.
 func verifyHeader(v *op.View, h *objects.Header) (problem string) {
-	if parent, ok := objects.Find(v, h.ParentID); !ok || parent.IsFile() || parent.IsImport() {
+	if parent, ok := objects.Find(v, h.ParentID); !ok || parent.IsFile() || parent.IsImport() != h.IsImport() {
 		return "its parent does not exist, or cannot have files"
 	}
 	if h.Type != objects.FileType || h.OwnerID+h.OfferedBy+h.OrgID+h.HomeID != "" {

@@ -34,7 +34,9 @@ var Purge = op.NewCommand(objects.Ops, op.Spec[PurgeInput, op.Nothing]{
 	Since:   feature.Retention,
 	Summary: "Destroy the content of a deleted object permanently, with all its versions, files and drafts.",
 	Doc: "It also applies to an object of a discarded environment, and to a deleted file. Headers, commitments and audit entries stay. " +
-		"It requires sealed content, and a recent login if you use a session. Purging an object again changes nothing.",
+		"It requires sealed content, and a recent login if you use a session. Purging an object again changes nothing. " +
+		"The owners of an organization can purge a partner's copy in any cluster, without a deletion; it is then refused for good. " +
+		"Partners that have received the object are asked to purge it too.",
 	Route: "POST /v1/objects/{id}/purge",
 	Access: op.Or(op.On(op.Anyone(objects.ActionPurge).InHandler("the owner of a personal object", fault.NotFound, fault.PermissionDenied), purgeTarget),
 		"only the owners of the organization if the object belongs to one, and otherwise only the owners of its environment if it is in one", mayPurge),
@@ -46,12 +48,16 @@ var Purge = op.NewCommand(objects.Ops, op.Spec[PurgeInput, op.Nothing]{
 	if err := cmp.Or(checkRules(tx, in.ID), session.StepUp(tx)); err != nil {
 		return none, err
 	}
-	if f := objects.RequireSealed(tx); f != nil {
+
+	// An import is always sealed, and only its partner can delete it.
+	h, _ := objects.Find(tx, in.ID)
+	if f := objects.RequireSealed(tx); f != nil && !h.IsImport() {
 		return none, f
 	}
-	switch h, _ := objects.Find(tx, in.ID); {
+
+	switch {
 	case h.ErasedAt != 0:
-	case endedAt(tx, h) == 0:
+	case endedAt(tx, h) == 0 && !h.IsImport():
 		return none, fault.New(fault.IsolationViolation, "the object is not deleted; delete it first")
 	case LoadHolds(tx).Protect(h):
 		return none, fault.New(fault.LegalHold, "a legal hold protects the object; ask a cluster administrator")
@@ -127,7 +133,7 @@ func purgeTarget(in PurgeInput) op.Target { return op.Object(in.ID) }
 func mayPurge(v *op.View, in PurgeInput) *op.Decision {
 	h, ok := objects.Find(v.Now, in.ID)
 	target := op.Object(objects.Granting(v.Now, in.ID))
-	if !ok || h.IsImport() || h.OrgID+h.HomeID == "" {
+	if !ok || h.OrgID+h.HomeID == "" || (h.IsImport() && !ownsImports(v, h.OrgID)) {
 		d := v.Decide(objects.ActionPurge, op.Own, target)
 		d.Visible = d.Visible && (d.Level == op.Own || !ok || !h.IsFile() || v.Decide("read", op.Read, op.Object(h.ID)).Visible)
 		return &d
@@ -145,6 +151,11 @@ func mayPurge(v *op.View, in PurgeInput) *op.Decision {
 		return &op.Decision{Visible: true, Frozen: true}
 	}
 	return &op.Decision{Allowed: true, Visible: true, Level: op.Own}
+}
+
+// ownsImports reports whether the caller may purge the imports of an organization.
+func ownsImports(v *op.View, orgID urn.ID) bool {
+	return feature.PartnerRecords.Enabled(v.Now) && org.IsOwner(v.Now, orgID, v.Caller.ID, v.Time)
 }
 
 // endedAt returns the time since which an object can be purged: its deletion or the discard of its environment. It is 0 for other objects.

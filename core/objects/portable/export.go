@@ -51,6 +51,7 @@ type ExportedVersion struct {
 	ID        urn.ID     `json:"id" doc:"the object"`
 	Lifecycle string     `json:"lifecycle" doc:"the state of the object: active or tombstoned"`
 	OrgID     urn.ID     `json:"org_id,omitempty" doc:"the organization of the object; absent for a personal object"`
+	Outdated  bool       `json:"outdated,omitempty" doc:"for a partner's copy, whether the partner has a newer version that was not stored"`
 	OwnerID   urn.ID     `json:"owner_id" doc:"the owner of the object"`
 	Reason    string     `json:"reason,omitempty" doc:"reason that the writer stated"`
 	Redacted  []string   `json:"redacted,omitempty" doc:"the paths that redaction rules hide from you; absent if you get all of the content"`
@@ -60,7 +61,10 @@ type ExportedVersion struct {
 
 // TableColumns implements op.Listed.
 func (ExportedVersion) TableColumns() []string {
-	return []string{"id", "type", "version", "lifecycle", "erased?!", "data!", "created_at", "created_by"}
+	return []string{
+		"id", "type", "version", "lifecycle", "erased?!", "outdated?!", "redacted?!", "data!",
+		"created_at", "created_by",
+	}
 }
 
 // ListsAllData implements op.AllDataLister.
@@ -234,7 +238,9 @@ func Exported(v *op.View, h *objects.Header, x *objects.Version) ExportedVersion
 			out = objects.Output{Err: f}
 		}
 	}
-	e.Data, e.Redacted, e.Erased = out.Data, out.Mask.Paths(), out.Err != nil
+	e.Data, e.Redacted, e.Erased = out.Data, out.Hidden(), out.Err != nil
+	e.Outdated = x.Outdated
+
 	return e
 }
 

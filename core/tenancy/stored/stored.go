@@ -74,12 +74,13 @@ func extraOf(v state.View, object urn.ID) *extra {
 // SizeOf returns the bytes that an object with its files, or a file, adds to the amount of its organization. The files of an object count
 // as in the newest state. Of versions that the recount has not reached, only the last one counts.
 func SizeOf(v state.View, h *objects.Header) int64 {
-	if h.IsFile() || h.IsImport() || h.ErasedAt != 0 {
+	if h.IsFile() || h.ErasedAt != 0 {
 		return size(h)
 	}
+
 	newest, _ := state.Newest(v)
 	bytes := size(h) + extraOf(newest, h.ID).Bytes
-	if h.Unsummed() > 0 && !ProgressOf(v).reached(h.ID) {
+	if h.Unsummed() > 0 && !h.IsImport() && !ProgressOf(v).reached(h.ID) {
 		bytes += int64(state.OrZero(objects.FindVersion(v, h.ID, h.Unsummed())).Size)
 	}
 	return bytes

@@ -37,8 +37,12 @@ func Update(tx *op.Tx, countersOf func(*objects.Header) []string) []Change {
 	}
 
 	for _, u := range updates {
-		if after, ok := u.After.(*objects.Header); ok && !after.IsFile() && !after.IsImport() {
+		switch after, ok := u.After.(*objects.Header); {
+		case !ok || after.IsFile():
+		case !after.IsImport():
 			l.object(u.Before.(*objects.Header), after, countersOf)
+		case after.ErasedAt != 0:
+			l.purgedImport(after)
 		}
 	}
 
@@ -147,6 +151,14 @@ func (l *ledger) object(before, after *objects.Header, countersOf func(*objects.
 	if after.Unsummed() == 0 || ProgressOf(l.tx).reached(after.ID) {
 		l.addObject(before, e.Counters, -1)
 		l.addObject(after, e.Counters, 1)
+	}
+}
+
+// purgedImport subtracts the files of an import, which are all of it that counts.
+func (l *ledger) purgedImport(h *objects.Header) {
+	if e, ok := extras.Find(l.tx, h.ID); ok {
+		l.add("", string(h.OrgID), Amount{Bytes: -e.Bytes})
+		extras.Delete(l.tx.Tx, extras.Key(e.ID))
 	}
 }
 

@@ -54,7 +54,7 @@ func (c *Comparison) Subtract(v state.View, h *objects.Header) {
 	if h.IsFile() {
 		h, _ = objects.Find(v, h.ID)
 	}
-	if h.OrgID == "" || h.IsImport() || h.ErasedAt != 0 {
+	if h.OrgID == "" || (h.IsImport() && !h.IsFile()) || h.ErasedAt != 0 {
 		return
 	}
 	var a Amount
