@@ -21,6 +21,17 @@ const meanings = {
 
 const side = (/** @type {{local: boolean, remote: boolean}} */ s) => (s.local && s.remote ? "both sides" : s.local ? "this side" : s.remote ? "the partner" : "neither side");
 
+/**
+ * Returns the facts about the terms that are off by default.
+ * @param {{files?: boolean, routing?: boolean, receive_routing?: boolean}} terms
+ * @returns {[string, Child][]}
+ */
+const extras = (terms) => [
+  ["Files", terms.files && "travel with their objects"],
+  ["Routing at the partner", terms.routing && "it may share our objects within its organization"],
+  ["Routing here", terms.receive_routing && "we may share its objects within our organization"],
+];
+
 /** @param {View} screen */
 export default async function connector(screen) {
   const { id, signal } = screen;
@@ -44,6 +55,7 @@ export default async function connector(screen) {
       terms && section("Agreement", facts(["Approved by", c.agreement && `${side(c.agreement.approved)}, version ${c.agreement.version}`],
         ["Proposal", c.proposal && `version ${c.proposal.version}, approved by ${side(c.proposal.approved)}`],
         ["We send", terms.send.join(", ") || "nothing"], ["We receive", terms.receive.join(", ") || "nothing"], ["Lease", terms.lease_seconds % 3600 === 0 ? `${terms.lease_seconds / 3600} h` : `${number(terms.lease_seconds)} s`],
+        ...extras(terms), ["Checks", c.checks && "our schemas apply to new versions"],
         ["Outgoing scope", c.outgoing_scope_id && scopes.link(c.outgoing_scope_id)], ["Incoming scope", c.incoming_scope_id && scopes.link(c.incoming_scope_id)]))),
     seesReceipts ? h("div", { class: "halves" }, section("Receipts of the partner", lists[0]), section("Our receipts", lists[1]))
       : c.agreement && empty("Only administrators of the organization see the receipts."),
@@ -59,7 +71,7 @@ function approval(c, name) {
   const open = c.proposal ?? (c.state === "pending" && c.agreement);
   if (!open || open.approved.local) return undefined;
   const words = () => facts(["The partner must read to you", h("strong", {}, c.partner?.words)], ["You read to the partner", h("strong", {}, c.words)],
-    ["We send", open.send.join(", ") || "nothing"], ["We receive", open.receive.join(", ") || "nothing"]);
+    ["We send", open.send.join(", ") || "nothing"], ["We receive", open.receive.join(", ") || "nothing"], ...extras(open));
   const fixed = { id: c.id, agreement_digest: open.digest };
   return h("article", {}, h("h2", {}, c.proposal ? "The partner proposes new terms" : "Compare the six words"),
     !c.proposal && h("p", {}, "Compare them with the partner's administrator by telephone or in person. If they differ, the file was forged or stolen: reject the connector."), words(),
@@ -79,6 +91,8 @@ async function progressOf(screen, signal, shown) {
   return [h("p", { class: "sentence" }, status(s.status), meanings[s.status]),
     facts(["Lease left", s.lease_seconds_left && duration(s.lease_seconds_left)], ["Last answer", ago(s.answered_at)],
       ["Backlog", s.state === "active" && s.sent && [count(s.backlog ?? 0, "change"), s.backlog_age_seconds && `, the oldest for ${duration(s.backlog_age_seconds)}`]],
+      ["Files waiting", s.files_waiting && number(s.files_waiting)],
+      ["Unconfirmed purges", s.unconfirmed_purges && number(s.unconfirmed_purges)],
       ["Sent", items(s.sent)], ["Received", items(s.received)],
       ["Suspended by", s.suspended_by && `${side(s.suspended_by)}: ${s.suspended_by.reason}`],
       ["Ended", s.ended && [ago(s.ended.at), ` by ${s.ended.side === "local" ? "this side" : "the partner"}: ${s.ended.reason}`]], ["Purge at the partner", s.purge]),
@@ -96,7 +110,11 @@ const receipts = (screen, direction) => new List(screen.signal, {
   label: `Receipts for ${direction} items`,
   columns: [
     { title: "Item numbers", cell: (r) => (r.first === r.last ? number(r.first) : `${number(r.first)} to ${number(r.last)}`) },
-    { title: "Result", cell: (r) => (r.exceptions.length ? r.exceptions.map((e) => `item ${e.number}: ${e.outcome}`).join(", ") : status("applied")) },
+    {
+      title: "Result",
+      cell: (r) => r.exceptions.map((e) => `item ${e.number}: ${e.outcome}${e.code ? ` (${e.code})` : ""}`).join(", ")
+        || status("applied"),
+    },
     { title: "Time", cell: (r) => ago(r.at), width: 112 },
   ],
 });

@@ -197,8 +197,14 @@ export function json(label, value) {
  * Returns a notice that lists the paths which redaction rules hide.
  * @param {string[] | undefined} paths the member redacted of an answer
  */
-export const hiddenPaths = (paths) => paths && h("p", { class: "note redacted" }, "Hidden from you by a rule: ",
-  paths.map((path, i) => [i > 0 && ", ", h("code", {}, h("bdi", {}, path))]));
+export function hiddenPaths(paths) {
+  if (!paths) return undefined;
+
+  const named = paths.filter((path) => path !== "*");
+  return h("p", { class: "note redacted" }, paths.includes("*") && "The partner has hidden some fields. ",
+    named.length > 0 && "Hidden from you by a rule: ",
+    named.map((path, i) => [i > 0 && ", ", h("code", {}, h("bdi", {}, path))]));
+}
 
 /** Marks data that has no past while a moment is set. */
 export const nowMark = () => param("at") && h("span", { class: "tag", title: "This data has no past" }, "now");
