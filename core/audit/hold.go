@@ -13,6 +13,7 @@ import (
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
@@ -44,8 +45,21 @@ type Hold struct {
 	ReleasedAt state.Time `cbor:"10,keyasint,omitempty" json:"released_at,omitzero" doc:"time of the release; absent while the hold is in force"`
 	ReleasedBy urn.ID     `cbor:"11,keyasint,omitempty" json:"released_by,omitempty" doc:"the principal that released the hold"`
 	// Warnings are set in the reply of Place only. The pointer keeps holds comparable.
-	Warnings *[]string `cbor:"-" json:"warnings,omitempty" doc:"after hold.place: the fields that name nothing in this cluster"`
+	Warnings *[]string `cbor:"-" json:"warnings,omitempty" doc:"after hold.place: the fields that name nothing in this cluster, and the limits of a hold on copies from a partner"`
 	op.Examined
+}
+
+// CodeHoldCopies is the code of the finding for a hold that covers copies from a partner.
+const CodeHoldCopies = "hold-copies"
+
+// SetFindings replaces the findings, and repeats the one about copies in the warnings.
+func (h *Hold) SetFindings(all []op.GuardFinding) {
+	h.Examined.SetFindings(all)
+	for _, f := range all {
+		if f.Code == CodeHoldCopies {
+			h.Warnings = new(append(optional.Or(h.Warnings, nil), f.Warning()))
+		}
+	}
 }
 
 var holdRows = state.TableOn(key.AuditHold, func(h *Hold) []any { return []any{h.Name} })

@@ -521,6 +521,9 @@ const (
 	// ImportDeletion records the deletion of an import that is erased. At earlier levels, it is withdrawn as if by the
 	// partner, but no receipt lists that.
 	ImportDeletion Gate = 13
+	// ImportHolds lets a hold on an incoming scope protect the imports of its connector. At earlier levels, it protects
+	// only audit entries.
+	ImportHolds Gate = 13
 	// ImportPlaces reports whether the object that an import finds by its key is in the scope of the import, and tells
 	// a host its owner. At earlier levels, the result of the item has neither.
 	ImportPlaces Gate = 13

@@ -33,7 +33,7 @@ func ofContractSet(v *op.View, in contract.SetInput, out contract.Contract) []fi
 	}
 
 	if in.References != nil {
-		found = append(found, ofUnreadReferrers(v, c, found)...)
+		found = slices.Concat(found, ofUnreadReferrers(v, c, found), ofCopiedTargets(v, c))
 	} else {
 		for _, r := range c.References {
 			found = append(found, ofStrandedPath(f, r.Names, "the reference to the type "+strconv.Quote(r.Type))...)

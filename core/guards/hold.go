@@ -18,6 +18,7 @@ import (
 // the command line prints only one of them.
 func ofHold(v *op.View, _ audit.PlaceInput, h audit.Hold) []finding {
 	found := slices.Concat(ofHeldTarget(v, h.TargetID), ofHeldActor(v, h.ActorID), ofHeldScope(v, h.ScopeID))
+	found = append(found, ofHeldCopies(v, &h)...)
 	if h.Since > h.PlacedAt {
 		found = append(found, finding{
 			Code: "hold-starts-later", Pointer: "/since",

@@ -43,7 +43,9 @@ func OfUnique(v *op.View, c *unique.Constraint) []op.GuardFinding {
 func ofUniqueCreate(v *op.View, in unique.CreateInput, out unique.Info) []finding {
 	out.Members = in.Members
 
-	return OfUnique(v, &out.Constraint)
+	copies := ofCopies(v, out.Type, out.OrgID, "/type", "the constraint ignores their values")
+
+	return append(OfUnique(v, &out.Constraint), copies...)
 }
 
 // checkScalar returns a finding if a path cannot have a single value, since a constraint ignores such objects.

@@ -20,6 +20,17 @@ type GuardFinding struct {
 	Paths *[]string `json:"paths,omitempty" doc:"for field-conflict, the JSON Pointers of the fields with later changes"`
 }
 
+// The codes of the findings that describe a correct call; see GuardFinding.IsNotice.
+const (
+	CodeSentToPartner    = "sent-to-partner"
+	CodeCopiesNotCovered = "copies-not-covered"
+)
+
+// IsNotice reports whether the finding is about a correct call, which strict accepts.
+func (f GuardFinding) IsNotice() bool {
+	return f.Code == CodeSentToPartner || f.Code == CodeCopiesNotCovered
+}
+
 // Warning returns the finding as a text for the released fields warning and warnings.
 func (f GuardFinding) Warning() string { return f.Detail + "; " + f.Fix }
 

@@ -60,6 +60,7 @@ func (c *command) strictRefusal(v *op.View, outputs [][]byte) error {
 			return err
 		}
 
+		found = slices.DeleteFunc(found, op.GuardFinding.IsNotice)
 		if len(found) == 0 {
 			continue
 		}

@@ -32,6 +32,8 @@ type holder struct {
 	since state.Time
 	// hasGranted reports that a grant of a contract names the scope.
 	hasGranted bool
+	// importer is the owner of the imports of an incoming scope.
+	importer urn.ID
 }
 
 // holdersOf returns the owner and the scope that a hold names.
@@ -46,13 +48,22 @@ func holdersOf(v state.View, h *audit.Hold) (found []holder) {
 	if named {
 		scope := h.ScopeID.WithPrefix(urn.PrefixScope)
 		hasGranted := len(grants.TypesNaming(v, scope)) > 0
-		found = append(found, holder{id: scope, isScope: true, since: h.PlacedAt, hasGranted: hasGranted})
+		x := holder{id: scope, isScope: true, since: h.PlacedAt, hasGranted: hasGranted}
+		if in, ok := tenancy.Find(v, scope); ok && in.IsIncoming() && feature.ImportHolds.Enabled(v) {
+			x.importer = in.SourceID
+		}
+
+		found = append(found, x)
 	}
 	return found
 }
 
-// has reports whether the holder is the owner, the organization or the home of an object.
+// has reports whether the holder is the owner, the organization, the home or the incoming scope of an object.
 func (x holder) has(h *objects.Header) bool {
+	if x.importer != "" {
+		return x.importer == h.OwnerID
+	}
+
 	if x.isScope {
 		return tenancy.SameScope(x.id, h.OrgID) || tenancy.SameScope(x.id, h.HomeID)
 	}
