@@ -172,6 +172,7 @@ func objectCallbacks() objects.Wiring {
 		Inherits:        grants.Inherits,
 		ThroughWarning:  grants.ThroughWarning,
 		ExamineQuery:    guards.OfQuery,
+		SentBy:          connector.SentBy,
 		OrgOfKey:        connector.OrgOfKey,
 
 		CheckDestination: tenancy.CheckDestination,

@@ -17,6 +17,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects/blob"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 )
 
 // RequestSize is the number of bytes that Upload sends in one request.
@@ -65,6 +66,8 @@ func (u *uploader) inSteps(ctx context.Context, in blob.PutInput) (file blob.Fil
 	if err := u.send(ctx, blob.CreateUpload.Operation, create, 0, &upload); err != nil {
 		return file, err
 	}
+
+	examined := upload.Examined
 	for id := upload.ID; upload.FileID == ""; {
 		offset := upload.Offset
 		digest, err := u.digest(offset)
@@ -83,9 +86,12 @@ func (u *uploader) inSteps(ctx context.Context, in blob.PutInput) (file blob.Fil
 	}
 	page, err := blob.List.Call(ctx, u.runner, blob.ListInput{ID: in.ID, Key: in.Key})
 	if err == nil && len(page.Items) == 1 && page.Items[0].ID == upload.FileID {
-		return page.Items[0], nil
+		file = page.Items[0]
 	}
+
 	file.ID = upload.FileID
+	file.SetFindings(optional.Or(examined.Findings, nil))
+
 	return file, nil
 }
 

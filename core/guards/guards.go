@@ -24,9 +24,9 @@ import (
 type finding = op.GuardFinding
 
 // Examiners returns the op.Wiring.Examiners of the commands that create, change or bind a guard, or that share,
-// unshare, patch or delete objects.
+// unshare, write or delete objects.
 func Examiners() []op.Examiner {
-	return slices.Concat(shareExaminers(), []op.Examiner{
+	all := slices.Concat(shareExaminers(), []op.Examiner{
 		examine(contract.Set, ofContractSet),
 		examine(unique.Create, ofUniqueCreate),
 		examine(rules.Create, ofRuleCreate),
@@ -41,6 +41,8 @@ func Examiners() []op.Examiner {
 		op.Examine(objects.Patch, ofPatch).If("patch", mayKeepValue("patch")),
 		op.Examine(objects.Modify, ofModify).If("set", mayKeepValue("set")),
 	})
+
+	return op.MergeExaminers(append(all, partnerExaminers()...))
 }
 
 // examine is op.Examine for the command of a guard. It adds the findings of the guard's organization.

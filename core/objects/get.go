@@ -4,6 +4,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -58,6 +59,13 @@ var Get = op.NewQuery(Ops, op.Spec[GetInput, Object]{
 	if err := x.whyAbsent(v, o.Data); err != nil {
 		return Object{}, err
 	}
+
+	sent, connectors := state.Wired[Wiring](v.Now).SentBy(v, h)
+	o.SentToPartner = sent
+	if len(connectors) > 0 {
+		o.SentBy = new(connectors)
+	}
+
 	v.AuditContentRead(h.ReadRecord())
 	if in.Related != (Related{}) {
 		return in.addTo(v, o, in.ScopeID)

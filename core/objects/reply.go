@@ -50,7 +50,10 @@ type Object struct {
 	Included  *map[urn.ID]Object    `json:"included,omitempty" op:"included,show=id|type|referrers.*|data.*" doc:"in a get with expand: the objects that this one refers to, by their IDs"`
 	Public    *PublicAccess         `json:"public,omitempty" doc:"in the reply of a call that creates the object and shares it into a public scope: the public access of that scope"`
 	Draft     *DraftInfo            `json:"draft,omitempty" op:"brief=id" doc:"set if the data are a draft in a branch; absent for live data and for the new objects of a branch"`
-	// Examined is filled in only for a call that creates the object and shares it.
+	// SentToPartner and SentBy are set only by a get.
+	SentToPartner bool      `json:"sent_to_partner,omitempty" doc:"in a get, if you have the level write: true if a connector sends the object and its changes to a partner"`
+	SentBy        *[]urn.ID `json:"sent_by,omitempty" doc:"with sent_to_partner: those of the connectors that you can see; absent if there are none"`
+	// Examined is filled in only for commands.
 	op.Examined
 }
 
@@ -257,6 +260,15 @@ func (o Object) AppendJSON(b []byte) []byte {
 	}
 	if o.Draft != nil {
 		b = o.Draft.AppendJSON(append(b, `,"draft":`...))
+	}
+
+	if o.SentToPartner {
+		b = append(b, `,"sent_to_partner":true`...)
+	}
+
+	if o.SentBy != nil {
+		connectors, _ := op.Marshal(*o.SentBy) // they are texts
+		b = append(append(b, `,"sent_by":`...), connectors...)
 	}
 
 	if o.Findings != nil {

@@ -1,6 +1,8 @@
 package op
 
 import (
+	"slices"
+
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/feature"
@@ -92,6 +94,36 @@ func (e Examiner) If(member string, possible func(call Applied) bool) Examiner {
 	e.possible = possible
 
 	return e
+}
+
+// MergeExaminers returns one Examiner for each command. It runs all that the command has if the precondition of any is
+// met, so a precondition must only save work.
+func MergeExaminers(all []Examiner) (merged []Examiner) {
+	for _, e := range all {
+		i := slices.IndexFunc(merged, func(other Examiner) bool { return other.command == e.command })
+		if i < 0 {
+			merged = append(merged, e)
+			continue
+		}
+
+		first := merged[i]
+		merged[i] = Examiner{
+			command:  e.command,
+			run:      func(v *View, in, out any) []GuardFinding { return append(first.run(v, in, out), e.run(v, in, out)...) },
+			possible: func(call Applied) bool { return first.isMet(call) || e.isMet(call) },
+		}
+	}
+
+	return merged
+}
+
+// isMet reports whether a call meets the whole precondition.
+func (e Examiner) isMet(call Applied) bool {
+	if _, given := call.Input.Get(e.member); e.member != "" && !given {
+		return false
+	}
+
+	return e.possible == nil || e.possible(call)
 }
 
 // Applied is a successful operation, as the precondition of an Examiner sees it.

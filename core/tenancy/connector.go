@@ -107,6 +107,19 @@ func IncomingScopes(v state.View) *state.Rows[Header] {
 	return byIncoming.Open(v, state.Range{Prefix: state.Key(key.ScopeIncoming)})
 }
 
+// ConnectorsKey is the key of the cached result of HasConnectors.
+type ConnectorsKey struct{}
+
+// HasConnectors reports whether the cluster has a connector that has not ended. The result is cached for queries.
+func HasConnectors(v state.View) bool {
+	return state.Memoize(v, ConnectorsKey{}, func(v state.View) bool {
+		rows := IncomingScopes(v)
+		defer rows.Close()
+
+		return rows.Next()
+	})
+}
+
 // checkOrdinary returns an error for a scope that follows the lifecycle of a connector.
 func (h *Header) checkOrdinary() *fault.Fault {
 	if h.ConnectorID() == "" {

@@ -92,6 +92,9 @@ func (w *checkedEngine) compute(question any, v state.View, at state.Time) any {
 	if q, ok := question.(tenancy.SubjectKey); ok {
 		return tenancy.SubjectOf(v, urn.ID(q))
 	}
+	if _, ok := question.(tenancy.ConnectorsKey); ok {
+		return tenancy.HasConnectors(v)
+	}
 	if q, ok := question.(access.ReadableKey); ok {
 		return q.Find(v, at)
 	}

@@ -22,6 +22,7 @@ import (
 	"github.com/weir-store/weir/core/objects/blob"
 	"github.com/weir-store/weir/core/objects/portable"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -93,6 +94,7 @@ func (s *sender) importFile(ctx context.Context, r *row, name string) error {
 		in := blob.PutInput{ID: r.object.id, Key: data.Key, ContentType: data.ContentType, Metadata: data.Metadata}
 		file, err = files.Upload(ctx, keyed{s, name}, in, files.Source{Bytes: source, Size: data.Size, Progress: func(n int64) { s.progress.ShowBytes(n, data.Size) }})
 		r.ImportResult.ID = file.ID
+		s.keepFindings(optional.Or(file.Findings, nil))
 	}
 	if f, ok := fault.Of(err); ok && failure.Status(err) != fault.ExitUnavailable && f.Code != fault.Unauthenticated {
 		r.Status, r.Error = portable.Failed, &portable.ItemError{Code: string(f.Code), Detail: fmt.Sprintf("the file %q: %s", data.Key, f.Detail)}

@@ -115,7 +115,10 @@ func (v *verb) upload(c *cobra.Command, runner op.Runner, call *op.Call, name st
 	if err != nil {
 		return err
 	}
+
+	WarnOf(c, file.Findings)
 	warnOfQuotas(c, options.exceeded)
+
 	return v.layout.Show(c.OutOrStdout(), v.target.Output, file.AppendJSON(nil))
 }
 

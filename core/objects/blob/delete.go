@@ -31,7 +31,7 @@ var Delete = op.NewCommand(Ops, op.Spec[DeleteInput, op.Nothing]{
 	Versioned:  true,
 	Normalize:  func(in *DeleteInput) *fault.Fault { return normalizeKey(&in.Key) },
 	NeedsBasis: always,
-	Options:    []op.Option{op.TestsContent},
+	Options:    []op.Option{op.TestsContent, op.AddsFindings},
 }, func(tx *op.Tx, in DeleteInput) (none op.Nothing, _ error) {
 	s, err := askExisting(tx, in.ID, input(tx, in.Key))
 	if err == nil && s.file != nil {

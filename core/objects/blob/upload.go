@@ -41,6 +41,8 @@ type Upload struct {
 	ObjectID       urn.ID `cbor:"-" json:"object_id,omitempty" doc:"the object; only in upload.get and upload.list"`
 	Key            string `cbor:"-" json:"key,omitempty" doc:"the name of the unfinished file; only in upload.get and upload.list, if you may list the files of the object"`
 	UploadMetadata string `cbor:"-" json:"upload_metadata,omitempty" op:"header=Upload-Metadata" doc:"the header Upload-Metadata of upload.create; only in upload.get"`
+	// Examined is filled in only for upload.create.
+	op.Examined
 }
 
 // Columns implements op.Tabular.

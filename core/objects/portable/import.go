@@ -72,7 +72,9 @@ type ImportOutput struct {
 func (o *ImportOutput) SetFindings(all []op.GuardFinding) {
 	o.Examined.SetFindings(all)
 
-	isOfMerge := func(f op.GuardFinding) bool { return f.Code == objects.CodeRenamedKept }
+	isOfMerge := func(f op.GuardFinding) bool {
+		return f.Code == objects.CodeRenamedKept || f.Code == op.CodeSentToPartner
+	}
 	ofNew := slices.DeleteFunc(slices.Clone(all), isOfMerge)
 	for i, r := range o.Items {
 		if r.Status == Created {

@@ -109,6 +109,8 @@ export default async function object(screen) {
       ["Draft of", o?.draft?.original_id && [objectLink(o.draft.original_id), `, version ${number(o.draft.base_version)}`, o.draft.deletes && "; it proposes the deletion"]],
       ["Environment", o?.environment_id && recordLink(o.environment_id, "")],
       ["Owner", known && principals.link(known.owner_id)], ["Organization", known?.org_id && scopes.link(known.org_id)],
+      ["Sent to a partner", o?.sent_to_partner
+        && ["Yes, with each change", (o.sent_by ?? []).map((/** @type {string} */ c) => [", by ", recordLink(c, "")])]],
       ["Version", o && number(o.version)], ["Created", ago(known?.created_at)], ["Changed", ago(known?.updated_at)],
       ["Your level", [audited ? "none; shown with audit.read" : level, nowMark()]],
       ["Origin", o?.origin && ["version ", o.origin.version, " of ", idText(o.origin.object_id), ", received through the connector ", idText(o.origin.connector_id)]]),
