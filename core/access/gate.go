@@ -126,7 +126,7 @@ func (g *gate) passesOrgRules(from *grant) bool {
 	return g.judge.applyRules(&r, slices.Clone(g.waysIn(g.org, from.ways))).Allowed
 }
 
-// isUnrouted reports whether the class of a row is that of an import whose shares do not count.
+// isUnrouted reports whether a class belongs to an import whose shares do not count.
 func (g *gate) isUnrouted(flags byte, owner []byte) bool {
 	if flags&classImport == 0 {
 		return false

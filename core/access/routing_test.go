@@ -125,7 +125,8 @@ func TestRefusalsOfRouting(t *testing.T) {
 	refuse(`owner scope.project {"id":"$out","object_id":"$import"}`, fault.ImportedObject, "sent on")
 	refuse(`owner scope.project {"id":"$public","object_id":"$import"}`, fault.ImportedObject, "cannot be public")
 	refuse(`owner scope.project {"id":"$private","object_id":"$import"}`, fault.OrgMismatch, "its organization")
-	refuse(`owner scope.project {"id":"$team","object_id":"$import","level":"write"}`, fault.ImportedObject, "level read")
+	refuse(`owner scope.project {"id":"$team","object_id":"$import","level":"write"}`,
+		fault.ImportedObject, "level read")
 
 	s.must("owner " + shareImport)
 	for _, call := range []string{

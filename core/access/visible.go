@@ -219,6 +219,7 @@ func (w *objectIterator) nextObject(shares []reachedShare) op.Decision {
 			heap.Pop(&w.sources)
 		}
 	}
+
 	if w.query.Drafts && w.Header() != nil && w.header.IsDraft() {
 		return w.decideListed(w.header)
 	}
@@ -234,6 +235,7 @@ func (w *objectIterator) nextObject(shares []reachedShare) op.Decision {
 			why = nil
 		}
 	}
+
 	if w.judge.denials != nil && w.Header() != nil {
 		r.Target = w.header.Target()
 	}

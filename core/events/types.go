@@ -146,11 +146,16 @@ var verbs = map[string][]string{
 	"uninstalled":     {integrations.ActionUninstall},
 	"unlocked":        {"unlock"},
 	"unregistered":    {"unregister"},
-	"updated":         {"update", "scope_modify", tenancy.ActionRoutingAllowed, tenancy.ActionRoutingEnded, environments.ActionSuspend, environments.ActionResume, environments.ActionComplete, environments.ActionSnapshot, "rotate_secret", "connector_pair", secrets.ActionRotate, secrets.ActionTransfer, secrets.ActionDestroy, secrets.ActionPolicy, rotation.ActionStart},
-	"upgraded":        {integrations.ActionUpgrade},
-	"used":            {"share_use"},
-	"warning":         {billing.ActionWarn},
-	"yanked":          {marketplace.ActionYank},
+	"updated": {
+		"update", "scope_modify", tenancy.ActionRoutingAllowed, tenancy.ActionRoutingEnded,
+		environments.ActionSuspend, environments.ActionResume, environments.ActionComplete,
+		environments.ActionSnapshot, "rotate_secret", "connector_pair", secrets.ActionRotate, secrets.ActionTransfer,
+		secrets.ActionDestroy, secrets.ActionPolicy, rotation.ActionStart,
+	},
+	"upgraded": {integrations.ActionUpgrade},
+	"used":     {"share_use"},
+	"warning":  {billing.ActionWarn},
+	"yanked":   {marketplace.ActionYank},
 }
 
 // changes lists the actions that create, update or end a record.

@@ -26,11 +26,14 @@ func ofHeldCopies(v *op.View, h *audit.Hold) []finding {
 	target, ok := objects.Find(v, h.TargetID)
 	switch {
 	case ok && target.IsImport():
-		pointer, cause = "/target_id", "target_id is a copy from a partner"
+		pointer = "/target_id"
+		cause = "target_id is a copy from a partner"
 	case h.ActorID != "" && anyReceiver(v, func(in *tenancy.Header) bool { return in.SourceID == h.ActorID }):
-		pointer, cause = "/actor_id", "actor_id owns the copies from a partner"
+		pointer = "/actor_id"
+		cause = "actor_id owns the copies from a partner"
 	case h.ScopeID != "" && anyReceiver(v, func(in *tenancy.Header) bool { return hasCopiesOf(v, in, h.ScopeID) }):
-		pointer, cause = "/scope_id", "scope_id has or can receive copies from a partner"
+		pointer = "/scope_id"
+		cause = "scope_id has or can receive copies from a partner"
 	case h.TargetID+h.ActorID+h.ScopeID == "" && anyReceiver(v, func(*tenancy.Header) bool { return true }):
 		cause = "the cluster has or can receive copies from a partner"
 	default:
@@ -41,7 +44,7 @@ func ofHeldCopies(v *op.View, h *audit.Hold) []finding {
 		Code: audit.CodeHoldCopies, Pointer: pointer,
 		Detail: cause + "; the hold keeps the organization's owners from purging a copy, but does not prevent its " +
 			"withdrawal or purge by the partner, nor its destruction when either side revokes the connector",
-		Fix: "ask the partner to hold the original and keep the connector, or export the copy if your agreement allows it",
+		Fix: "ask the partner to hold the original, or export the copy if your agreement with it allows that",
 	}}
 }
 

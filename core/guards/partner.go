@@ -22,7 +22,7 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
-// partnerExaminers returns the examiners that tell a writer what a partner gets of an object, and what it does not.
+// partnerExaminers returns the examiners that report an object as sent to a partner, or its files as not sent.
 // A create has none: its caller has chosen the scope, and a new object has no files.
 func partnerExaminers() []op.Examiner {
 	return []op.Examiner{
@@ -233,7 +233,7 @@ func sendingFor(v *op.View, id urn.ID) []*connector.Row {
 	return nil
 }
 
-// nameConnectors names those of some connectors that the caller may know of.
+// nameConnectors describes some connectors, and names the ones that the caller can see.
 func nameConnectors(v *op.View, all []*connector.Row) string {
 	slices.SortFunc(all, func(a, b *connector.Row) int { return cmp.Compare(a.ID, b.ID) })
 	all = slices.CompactFunc(all, func(a, b *connector.Row) bool { return a.ID == b.ID })

@@ -11,9 +11,11 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/blob"
 	"github.com/weir-store/weir/core/objects/lifecycle"
+	"github.com/weir-store/weir/core/objects/unique"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/tests/testkit"
+	builder "github.com/weir-store/weir/worker/unique"
 )
 
 const (
@@ -144,6 +146,33 @@ func TestWritesTellOfThePartner(t *testing.T) {
 	s.call("connector.revoke", `{"id":%q}`, s.ID)
 	if out := s.call("object.patch", writes["object.patch"], s.note); out["findings"] != nil {
 		t.Errorf("after the revocation, a patch returns %v, want no finding", out)
+	}
+}
+
+func TestUpsertsAndRollbacksTellOfThePartner(t *testing.T) {
+	t.Parallel()
+	s := newSender(t, connector.TermsInput{Send: []string{"memo"}})
+	s.Store.Call(s.Store.Admin(), "unique.create", `{"name":"k","type":"memo","paths":["data.k"],"per":"creator"}`)
+	for turns, more := new(unique.Turns), true; more; {
+		var err error
+		if more, err = builder.Step(t.Context(), s.Store.Gateway, turns); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	const upsert = `{"type":"memo","key":"k","data":{"k":1,"n":%d}}`
+	id := s.call("object.upsert", upsert, 1)["id"]
+	s.share(id)
+	shared := s.Store.Engine.Published()
+
+	for _, out := range []map[string]any{
+		s.call("object.upsert", upsert, 2),
+		s.call("object.import", `{"key":"k","items":[{"type":"memo","data":{"k":1,"n":3}}]}`),
+		s.call("rollback.create", `{"target":%q,"at":"%d"}`, id, shared),
+	} {
+		if !hasFinding(out, op.CodeSentToPartner) {
+			t.Errorf("a write returns %v, want the finding %s", out, op.CodeSentToPartner)
+		}
 	}
 }
 

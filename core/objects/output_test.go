@@ -42,6 +42,8 @@ func TestObjectAppendJSON(t *testing.T) {
 
 			if i%2 == 0 {
 				o.Findings = &[]op.GuardFinding{{Code: text, Detail: text}}
+				o.SentToPartner = true
+				o.SentBy = &[]urn.ID{urn.ID(text)}
 			}
 
 			page := op.NewPage([]objects.Object{o, o}[:i%3], op.Cursor(text))
@@ -68,7 +70,7 @@ func TestObjectAppendJSON(t *testing.T) {
 
 // A new field must also be encoded.
 func TestObjectAppendJSONWritesAllFields(t *testing.T) {
-	if n := reflect.TypeFor[objects.Object]().NumField(); n != 27 {
-		t.Errorf("an object has %d members, and AppendJSON writes 27", n)
+	if n := reflect.TypeFor[objects.Object]().NumField(); n != 29 {
+		t.Errorf("an object has %d members, and AppendJSON writes 29", n)
 	}
 }

@@ -52,7 +52,7 @@ type Object struct {
 	Draft     *DraftInfo            `json:"draft,omitempty" op:"brief=id" doc:"set if the data are a draft in a branch; absent for live data and for the new objects of a branch"`
 	// SentToPartner and SentBy are set only by a get.
 	SentToPartner bool      `json:"sent_to_partner,omitempty" doc:"in a get, if you have the level write: true if a connector sends the object and its changes to a partner"`
-	SentBy        *[]urn.ID `json:"sent_by,omitempty" doc:"with sent_to_partner: those of the connectors that you can see; absent if there are none"`
+	SentBy        *[]urn.ID `json:"sent_by,omitempty" doc:"with sent_to_partner: the sending connectors that you can see; absent if there are none"`
 	// Examined is filled in only for commands.
 	op.Examined
 }
@@ -262,6 +262,11 @@ func (o Object) AppendJSON(b []byte) []byte {
 		b = o.Draft.AppendJSON(append(b, `,"draft":`...))
 	}
 
+	return append(o.appendNotices(b), '}')
+}
+
+// appendNotices appends the members that describe the effects of a change.
+func (o *Object) appendNotices(b []byte) []byte {
 	if o.SentToPartner {
 		b = append(b, `,"sent_to_partner":true`...)
 	}
@@ -276,7 +281,7 @@ func (o Object) AppendJSON(b []byte) []byte {
 		b = append(append(b, `,"findings":`...), findings...)
 	}
 
-	return append(b, '}')
+	return b
 }
 
 // appendMap appends a map in the order of its keys.

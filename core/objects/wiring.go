@@ -58,8 +58,8 @@ type Wiring struct {
 	ThroughWarning func(v state.View, typ string) string
 	// ExamineQuery compares the paths of a list with the contracts. omitted is the reason if it leaves some out.
 	ExamineQuery func(v *op.View, in *ListInput, mentions []search.Mention) (_ []op.GuardFinding, omitted string)
-	// SentBy reports whether the caller has the level write on an object or a file that a connector sends. known are
-	// those of the connectors that the caller may know of.
+	// SentBy reports whether the caller has the level write on an object or a file that a connector sends. known has
+	// the sending connectors that the caller can see.
 	SentBy func(v *op.View, h *Header) (sent bool, known []urn.ID)
 	// OrgOfKey returns the organization whose imports a key seals.
 	OrgOfKey func(v state.View, ref string) urn.ID

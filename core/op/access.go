@@ -260,6 +260,7 @@ func (d *Decision) Fault(need Level) *fault.Fault {
 	if !d.Visible {
 		return NotFound()
 	}
+
 	if i := d.Imported; i != nil {
 		return i.Fault("the object is a read-only copy from a partner, so it cannot be changed or shared; " +
 			"ask the partner to change the original")

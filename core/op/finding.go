@@ -108,8 +108,10 @@ func MergeExaminers(all []Examiner) (merged []Examiner) {
 
 		first := merged[i]
 		merged[i] = Examiner{
-			command:  e.command,
-			run:      func(v *View, in, out any) []GuardFinding { return append(first.run(v, in, out), e.run(v, in, out)...) },
+			command: e.command,
+			run: func(v *View, in, out any) []GuardFinding {
+				return append(first.run(v, in, out), e.run(v, in, out)...)
+			},
 			possible: func(call Applied) bool { return first.isMet(call) || e.isMet(call) },
 		}
 	}

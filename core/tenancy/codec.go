@@ -106,6 +106,7 @@ func (p *Projection) DecodeRow(b []byte) bool {
 			r.Fail()
 		}
 	})
+
 	return r.Done()
 }
 

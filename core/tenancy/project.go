@@ -122,6 +122,7 @@ func share(tx *op.Tx, scope *Header, object *objects.Header, terms shareTerms) *
 	if known && p.Live() && p.terms() == terms {
 		return p
 	}
+
 	var before *Projection
 	if known {
 		before = new(*p)
@@ -131,6 +132,7 @@ func share(tx *op.Tx, scope *Header, object *objects.Header, terms shareTerms) *
 			p.ConnectorID = object.ConnectorID()
 		}
 	}
+
 	if !p.Live() {
 		p.setShared(tx)
 	}

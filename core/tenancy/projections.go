@@ -158,6 +158,7 @@ var IsProjected = op.NewQuery(Ops, op.Spec[ShareInput, Share]{
 			return Share{}, f
 		}
 	}
+
 	scope, ok := Find(v, in.ID)
 	if !ok {
 		return Share{}, nil

@@ -53,6 +53,7 @@ func newHistory(t *testing.T, seed uint64) *history {
 	h.org = h.must(user(0), "org.create", input{}).Org.ID
 	h.must(root, "principal.create", input{"id": "team", "kind": "group"})
 	h.must(user(0), "org.add_member", input{"id": h.org, "usr_id": user(1), "role": "editor"})
+
 	h.importer = h.script.NewImporter(h.org, user(0))
 	h.importer.Lease(time.Hour)
 	h.importer.Route(true)

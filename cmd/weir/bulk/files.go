@@ -89,6 +89,7 @@ func (s *sender) importFile(ctx context.Context, r *row, name string) error {
 		return nil
 	}
 	defer source.Close() //nolint:errcheck // it was only read
+
 	if err = s.compare(ctx, r, data); err == nil && r.Status != portable.Unchanged && !s.options.input.DryRun {
 		var file blob.File
 		in := blob.PutInput{ID: r.object.id, Key: data.Key, ContentType: data.ContentType, Metadata: data.Metadata}

@@ -171,6 +171,7 @@ func (w *reviewWorld) changeConnector(name string) {
 	if c == nil {
 		return
 	}
+
 	w.done = append(w.done, name)
 	switch name {
 	case "route":
