@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/core/access"
+	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/compliance"
 	"github.com/weir-store/weir/core/connector"
 	"github.com/weir-store/weir/core/fault"
@@ -109,18 +110,25 @@ func (s *connected) readable(user string) bool {
 	s.t.Helper()
 	out, _ := s.runAt("", user+` object.get {"id":"$import"}`)
 	want := strings.Contains(out, importedData)
+
+	newest := "1" // the versions from before a withdrawal stay unreadable
+	if want {
+		newest = string(canon.Peek([]byte(out), "version"))
+	}
+
 	for call, proof := range map[string]string{
 		`object.list {}`:                                          importedData,
 		`object.list {"order":"-type"}`:                           importedData,
 		`object.list {"type":"invoice","order":"-created_at"}`:    importedData,
 		`object.count {"type":"invoice"}`:                         `"count":1`,
 		`object.versions {"id":"$import"}`:                        importedData,
-		`object.get_version {"id":"$import","version":1}`:         importedData,
+		`object.get_version {"id":"$import","version":$n}`:        importedData,
 		`template.render {"id":"$import"}`:                        `"foreign":true`,
-		`object.diff {"id":"$import","from":1,"to":1}`:            `"changed":{}`,
+		`object.diff {"id":"$import","from":$n,"to":$n}`:          `"changed":{}`,
 		`temporal.reconstruct {"entity":"object","id":"$import"}`: importedData,
 		`access.check {"action":"read","object_id":"$import"}`:    `"allowed":true`,
 	} {
+		call = strings.ReplaceAll(call, "$n", newest)
 		if out, f := s.runAt("", user+" "+call); strings.Contains(out, proof) != want {
 			s.t.Errorf("%s can get the import: %t, but %s returns %s %v", user, want, call, out, f)
 		}
