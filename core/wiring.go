@@ -173,6 +173,7 @@ func objectCallbacks() objects.Wiring {
 		ThroughWarning:  grants.ThroughWarning,
 		ExamineQuery:    guards.OfQuery,
 		SentBy:          connector.SentBy,
+		ImportOf:        exchange.ImportOf,
 		OrgOfKey:        connector.OrgOfKey,
 
 		CheckDestination: tenancy.CheckDestination,

@@ -13,7 +13,7 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
-// The flags in the class of an object.
+// The flags in the class of an object. Header.ClassFlags uses the highest bits.
 const (
 	classDeleted byte = 1 << iota
 	classOffered
@@ -25,7 +25,7 @@ const (
 // offered object or the owner of an import. It changes only with the header and with the key for which
 // rules.BoundObject returns the object.
 func (Authorizer) ClassOf(v state.View, h *objects.Header) search.Value {
-	var flags byte
+	flags := h.ClassFlags()
 	if h.Lifecycle == objects.Tombstoned {
 		flags |= classDeleted
 	}

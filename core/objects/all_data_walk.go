@@ -111,7 +111,7 @@ func (q *query) walkAll(after urn.ID, visit func(h *Header) (more bool)) (Walked
 
 	matches := false
 	run := q.Start(search.Options{
-		Count: true, Revision: q.v.Now.Revision(), Read: q.read, Yield: q.yielder(0),
+		Count: true, Revision: q.v.Now.Revision(), Read: q.read, Yield: q.yielder(0), Copies: q.copies(),
 		Collect: func(search.ID, []search.Value) int {
 			matches = true
 			return 0

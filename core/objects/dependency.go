@@ -31,6 +31,11 @@ type Dependency struct {
 	In  *ListInput
 	Use Use
 
+	// NamedImports are the imports whose local IDs the filter has. It matches the references to those that the caller
+	// reads. ComparesReferences reports that a subquery can depend on any import in this way.
+	NamedImports       []urn.ID
+	ComparesReferences bool
+
 	query search.Query
 	// ignoresContent is set by IgnoreContent.
 	ignoresContent bool
@@ -51,7 +56,13 @@ func (in *ListInput) Dependencies(v *op.View) ([]*Dependency, error) {
 
 	all := []*Dependency{{In: in, query: q.Query}}
 	for _, s := range q.Subqueries() {
-		all = append(all, &Dependency{In: in.ofSubquery(s), Use: InSubquery, query: s.Query})
+		d := &Dependency{In: in.ofSubquery(s), Use: InSubquery, query: s.Query}
+		d.ComparesReferences = s.ComparesReferences()
+		all = append(all, d)
+	}
+
+	for _, d := range all {
+		d.NamedImports = d.query.TranslateIDs(q.copies())
 	}
 
 	for _, referrer := range related.referrers {
@@ -118,6 +129,7 @@ func (d *Dependency) Resolve(v *op.View, maxBytes int) error {
 	}
 
 	if maxBytes >= 0 {
+		q.TranslateIDs(q.copies())
 		d.query = q.Query
 	}
 
@@ -189,5 +201,5 @@ func (in *ListInput) Reaches(v *op.View, id urn.ID) bool {
 func (h *Header) WholeDocument(v *op.View) *search.Document {
 	data, _, _ := current(v.Now, h).Unmasked(withoutColdStore(v))
 
-	return &search.Document{Property: h.Property, Data: data}
+	return &search.Document{Property: h.Property, Data: data, Importer: h.importer()}
 }

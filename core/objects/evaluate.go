@@ -43,7 +43,6 @@ func (q *query) run(o search.Options) (search.Result, error) {
 	found, err := q.evaluate(o)
 	if err == nil {
 		q.tested.record(found.Count)
-		q.noteImports()
 	}
 
 	return found, err
@@ -59,6 +58,7 @@ func (q *query) evaluate(o search.Options) (search.Result, error) {
 	}
 	q.selection = q.selectObjects(deleted)
 	o.Revision, o.Read, o.Yield = v.Now.Revision(), q.read, q.yielder(o.Offset)
+	o.Copies = q.copies()
 	if ids, named := q.namedObjects(); named {
 		run := q.Start(o)
 		run.Evaluate(func(r *search.Run) { addEach(r, slices.Values(ids)) })
@@ -350,7 +350,6 @@ func (q *query) read(id search.ID) *search.Document {
 	}
 
 	q.tested.add(h.Type)
-	q.imports.read = q.imports.read || h.IsImport()
 
 	d, mask := document(q.v, h)
 	q.NoteMask(mask)
@@ -365,7 +364,7 @@ func document(v *op.View, h *Header) (*search.Document, *redaction.Mask) {
 	c := current(v, h).Output(counting, Recipient{Authorized: true})
 	work := search.WorkPerMaskCost * counting.Masks.Spent()
 
-	return &search.Document{Property: h.Property, Data: c.Mask.Omit(c.Data), Work: work}, c.Mask
+	return &search.Document{Property: h.Property, Data: c.Mask.Omit(c.Data), Importer: h.importer(), Work: work}, c.Mask
 }
 
 // tooMuch returns the fault of a query that has reached the limit of search.Run.

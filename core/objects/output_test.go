@@ -30,6 +30,7 @@ func TestObjectAppendJSON(t *testing.T) {
 				o.Public = &objects.PublicAccess{Read: text, Share: text[:i%3%(len(text)+1)]}
 				o.Match = &search.Match{Path: text, Snippet: text, Ranges: [][]int{{0, i}, {7, 9}}[:i%3]}
 				o.Origin = &objects.OriginInfo{ObjectID: text, Version: uint64(i), ConnectorID: urn.ID(text)}
+				o.Origin.References = &map[string]urn.ID{text: "a", "b": urn.ID(text)}
 				o.Referrers = &map[string]objects.Referrers{text: {Count: uint64(i), Own: urn.ID(text)}, "b": {}}
 				o.Included = &map[urn.ID]objects.Object{urn.ID(text): o, "b": o}
 			}

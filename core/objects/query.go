@@ -71,8 +71,6 @@ type query struct {
 	tested *testedTypes
 	// steps is nil until a query with steps runs.
 	steps *stepReader
-	// imports decides the warning about their references.
-	imports metImports
 }
 
 // keyOrders are the orders that the indexes have.
@@ -85,7 +83,7 @@ func newQuery(v *op.View, in *ListInput) (*query, error) {
 		return nil, err
 	}
 
-	err = q.Resolve(q.runSubquery)
+	err = q.Resolve(q.runSubquery, q.copies())
 
 	return q, err
 }

@@ -70,7 +70,7 @@ func (in *ListInput) examine(v *op.View, q *search.Query, further []search.Menti
 		return Examination{warning: "strict has not compared the query with contracts, because " + omitted}, nil
 	}
 
-	warning := cmp.Or(hiddenWarning(q.AllHidden()), importsWarning(q.FollowsImports), q.SkippedTimes())
+	warning := cmp.Or(hiddenWarning(q.AllHidden()), q.SkippedTimes())
 
 	return Examination{warning: warning}, nil
 }

@@ -30,13 +30,11 @@ func (r Referrers) AppendJSON(b []byte) []byte {
 // setReferrers adds one entry to the referrers of each object in some lists.
 func (r *relations) setReferrers(referrer search.Referrer, lists ...[]Object) error {
 	found := map[urn.ID]*Referrers{}
-	hasImports := false
 	for _, o := range slices.Concat(lists...) {
 		found[o.ID] = &Referrers{}
-		hasImports = hasImports || o.Origin != nil
 	}
 
-	if err := r.countReferrers(referrer, found, hasImports); err != nil {
+	if err := r.countReferrers(referrer, found); err != nil {
 		return err
 	}
 
@@ -53,7 +51,7 @@ func (r *relations) setReferrers(referrer search.Referrer, lists ...[]Object) er
 }
 
 // countReferrers fills the entries of some objects. It runs one query for all referrers, and one for the caller's own.
-func (r *relations) countReferrers(referrer search.Referrer, found map[urn.ID]*Referrers, hasImports bool) error {
+func (r *relations) countReferrers(referrer search.Referrer, found map[urn.ID]*Referrers) error {
 	if len(found) == 0 {
 		return nil
 	}
@@ -66,10 +64,8 @@ func (r *relations) countReferrers(referrer search.Referrer, found map[urn.ID]*R
 
 	var referring search.Query
 	paths := withAliases(r.v.Now, referrer.Type, referrer.Path)
-	referring.InAny(paths, ids)
-	for _, path := range paths {
-		referring.Select(path)
-	}
+	referring.RefersTo(paths, ids)
+	referring.SelectReferences(paths)
 
 	in := r.list.within(referrer.Type)
 	v := withPublicIn(r.v, in.ScopeID)
@@ -83,7 +79,7 @@ func (r *relations) countReferrers(referrer search.Referrer, found map[urn.ID]*R
 		q := &query{Query: referring, v: v, in: in, referred: through}
 		defer r.hidden.NoteHiddenIn(referrer.Type, &q.Query)
 
-		count, err := q.collect(func(from search.ID, values []search.Value) (work int) {
+		return q.collect(func(from search.ID, values []search.Value) (work int) {
 			for text := range distinctTexts(values) {
 				if to := found[urn.ID(text)]; to != nil {
 					note(from, to)
@@ -91,11 +87,6 @@ func (r *relations) countReferrers(referrer search.Referrer, found map[urn.ID]*R
 			}
 			return 0
 		})
-		if err == nil && hasImports && q.readsImports() {
-			r.followsImports = true
-		}
-
-		return count, err
 	}
 	count, err := eachReference(func(_ search.ID, to *Referrers) { to.Count++ })
 	if err != nil || count == 0 {

@@ -33,9 +33,7 @@ func (q *query) countOrderedReferrers() error {
 			referring.v = q.v // the public access to the objects counts for their referrers
 		}
 
-		for _, path := range withAliases(q.v.Now, counts.Type, counts.Path) {
-			referring.Select(path)
-		}
+		referring.SelectReferences(withAliases(q.v.Now, counts.Type, counts.Path))
 
 		q.collected = append(q.collected, counts.Size)
 		referring.collected = slices.Clip(q.collected)
@@ -45,7 +43,7 @@ func (q *query) countOrderedReferrers() error {
 			return err
 		}
 
-		q.noteInner(referring)
+		q.NoteHiddenIn(counts.Type, &referring.Query)
 		recordInnerList(referring.v, counts.Type, count)
 	}
 

@@ -45,14 +45,14 @@ type relations struct {
 	mentions               []search.Mention
 	// hidden collects the paths of referrers that a mask has hidden.
 	hidden search.Query
-	// followsImports reports that expand or referrers have met references in imports.
-	followsImports bool
 
 	// included has the objects in the order in which they were found, and bytes is their size.
 	included []Object
 	bytes    int
 	// seen has all IDs that were looked up, each with the rests of the routes that were followed from it.
 	seen map[urn.ID][]string
+	// copies has the references from imports.
+	copies copyReferences
 	// exceeded reports that an object did not fit.
 	exceeded bool
 }
@@ -124,7 +124,7 @@ func (r *relations) add(item *Object, first bool) bool {
 }
 
 // isFull reports whether the answer can take no further item.
-func (r *relations) isFull() bool { return r.exceeded || len(r.seen) > maxLookups }
+func (r *relations) isFull() bool { return r.exceeded || len(r.seen)+r.copies.missing > maxLookups }
 
 // include adds the objects that an item refers to, and the targets of further steps. It returns false at the first
 // one that does not fit.
@@ -132,8 +132,13 @@ func (r *relations) include(item *Object) bool {
 	pending := r.referencesOf(item, r.v, r.expand...)
 
 	for i := 0; i < len(pending); i++ {
-		o, fits := r.includeTarget(pending[i])
-		if !fits {
+		id := r.localID(pending[i])
+		if id == "" {
+			continue
+		}
+
+		o, fits := r.includeTarget(id, pending[i].rest)
+		if !fits || !r.noteFollowed(pending[i], id) {
 			return false
 		}
 
@@ -156,6 +161,8 @@ func (r *relations) include(item *Object) bool {
 type reference struct {
 	id   urn.ID
 	rest search.Route
+	// from is the object that has the ID. connector is set if that is an import, so that the ID is the partner's.
+	from, connector urn.ID
 }
 
 // referencesOf returns the IDs at the first paths of some routes, path by path.
@@ -165,6 +172,13 @@ func (r *relations) referencesOf(from *Object, v *op.View, routes ...search.Rout
 		data = v.Mask(from.ID).Omit(data)
 	}
 
+	var connector urn.ID
+	isID := func(text string) bool { return urn.IsValid(urn.ID(text), urn.PrefixObject) }
+	if from.Origin != nil {
+		connector = from.Origin.ConnectorID
+		isID = search.IsObjectID
+	}
+
 	for _, route := range routes {
 		var rest search.Route
 		if route.HasSteps() && route[1].InData() {
@@ -172,28 +186,26 @@ func (r *relations) referencesOf(from *Object, v *op.View, routes ...search.Rout
 		}
 
 		for _, text := range search.TextsAt(data, withAliases(r.v.Now, from.Type, route[0])) {
-			if urn.IsValid(urn.ID(text), urn.PrefixObject) {
-				all = append(all, reference{urn.ID(text), rest})
+			if isID(text) {
+				all = append(all, reference{id: urn.ID(text), rest: rest, from: from.ID, connector: connector})
 			}
 		}
 	}
-
-	r.followsImports = r.followsImports || (from.Origin != nil && all != nil)
 
 	return all
 }
 
 // includeTarget adds the target of a reference. It returns the whole object, or nil if the caller does not get it,
 // or if the same rest was followed from it before.
-func (r *relations) includeTarget(ref reference) (_ *Object, fits bool) {
-	rest := ref.rest.String()
-	followed, seen := r.seen[ref.id]
+func (r *relations) includeTarget(id urn.ID, route search.Route) (_ *Object, fits bool) {
+	rest := route.String()
+	followed, seen := r.seen[id]
 	if seen && (rest == "" || slices.Contains(followed, rest)) {
 		return nil, true
 	}
 
-	r.seen[ref.id] = append(followed, rest)
-	whole, ok := r.get(ref.id)
+	r.seen[id] = append(followed, rest)
+	whole, ok := r.get(id)
 	if !ok {
 		return nil, true
 	}
@@ -204,7 +216,7 @@ func (r *relations) includeTarget(ref reference) (_ *Object, fits bool) {
 
 	o := whole
 	o.Data = r.includedFields.Keep(o.Data)
-	size := len(ref.id) + len(`"":,`) + len(o.AppendJSON(nil))
+	size := len(id) + len(`"":,`) + len(o.AppendJSON(nil))
 	if len(r.included) == maxIncluded || r.bytes+size > maxIncludedBytes {
 		r.exceeded = true
 		return nil, false
@@ -212,6 +224,9 @@ func (r *relations) includeTarget(ref reference) (_ *Object, fits bool) {
 
 	r.included = append(r.included, o)
 	r.bytes += size
+	if o.Origin != nil {
+		setIn(&r.copies.fitted, id, true)
+	}
 
 	return &whole, true
 }
@@ -247,6 +262,10 @@ func (r *relations) finish(items []Object) (*map[urn.ID]Object, error) {
 		read := op.Record{Action: "read", Entity: op.EntityObject, TargetType: o.Type, TargetID: o.ID, Related: true}
 		cmp.Or(r.newest, r.byID).AuditContentRead(read)
 	}
+
+	r.setOriginReferences(items, byID)
+	r.setOriginReferences(r.included, byID)
+
 	return &byID, nil
 }
 
@@ -265,7 +284,6 @@ func (r Related) addTo(v *op.View, o Object, scope urn.ID) (Object, error) {
 	related.add(&o, true)
 	items := []Object{o}
 	items[0].Included, err = related.finish(items)
-	items[0].Warning = cmp.Or(items[0].Warning, importsWarning(related.followsImports))
 
 	return items[0], err
 }

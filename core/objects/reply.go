@@ -221,6 +221,10 @@ func (o Object) AppendJSON(b []byte) []byte {
 			b = append(b, `,"outdated":true`...)
 		}
 
+		if o.Origin.References != nil {
+			references, _ := op.Marshal(*o.Origin.References) // it contains only texts
+			b = append(append(b, `,"references":`...), references...)
+		}
 		b = append(b, '}')
 	}
 	if o.Accepted != nil {

@@ -35,8 +35,6 @@ type targetType struct {
 	finder *search.Finder
 	// singles counts the targets that were read from the state, and tablesAt is the count at which to get the tables.
 	singles, tablesAt int
-	// hasImports reports that a target was an import. Until then the finder omits them, so that a read notices the first.
-	hasImports bool
 }
 
 // targetReads counts targets that have the same read policy.
@@ -95,12 +93,6 @@ func (s *stepReader) Value(step *search.Step, id search.ID) (_ search.Value, wor
 
 	s.countSingle(t)
 	typ := s.typeOf(step, t.Type)
-	if t.IsImport() {
-		typ.hasImports = true
-		s.q.imports.targets = true
-		s.q.FollowsImports = s.q.FollowsImports || step.IsReference
-	}
-
 	typ.singles++
 	if typ.singles == typ.tablesAt {
 		typ.tablesAt *= 4
@@ -163,11 +155,7 @@ func (s *stepReader) newFinder(typ *targetType) *search.Finder {
 	e.tables = cache.ReadyTables(q.v, q.selection.Sources(), run.Needs())
 	e.setGate(past)
 
-	sources := slices.DeleteFunc(e.accepted, func(at int) bool {
-		return q.selection.Sources()[at].Sealed && !typ.hasImports
-	})
-
-	return run.NewFinder(e.inputs(sources), e.gate)
+	return run.NewFinder(e.inputs(e.accepted), e.gate)
 }
 
 // countSingle counts a target that was read from the state.

@@ -55,7 +55,7 @@ func (q *query) runSubquery(s *search.Subquery) error {
 	}
 
 	q.useMemory(0)
-	q.noteInner(inner)
+	q.NoteHiddenIn(s.Type, &inner.Query)
 	recordInnerList(v, s.Type, count)
 
 	return nil

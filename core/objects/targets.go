@@ -23,7 +23,8 @@ type targetFinder struct {
 
 // TargetLog is a service that a watch adds to its view, to learn which objects a list looks up by their IDs.
 type TargetLog interface {
-	// NoteTarget gets the type of a target; empty if the caller does not get it.
+	// NoteTarget gets the type of a target; empty if the caller does not get it. For a reference from an import to an
+	// object that has no import yet, it gets the partner's ID.
 	NoteTarget(id urn.ID, typ string)
 }
 

@@ -61,6 +61,9 @@ type Wiring struct {
 	// SentBy reports whether the caller has the level write on an object or a file that a connector sends. known has
 	// the sending connectors that the caller can see.
 	SentBy func(v *op.View, h *Header) (sent bool, known []urn.ID)
+	// ImportOf returns the import that a connector has made of an object of its partner, even if it is withdrawn. v must
+	// be the newest state.
+	ImportOf func(v state.View, connector, origin urn.ID) (urn.ID, bool)
 	// OrgOfKey returns the organization whose imports a key seals.
 	OrgOfKey func(v state.View, ref string) urn.ID
 }

@@ -305,31 +305,7 @@ func (p *presentation) compareGet(id urn.ID) {
 	want, included := p.page([]item{itemOf(plain)})
 	want[0].Included = included
 
-	if p.meetsImports(plain, included) {
-		testkit.Contains(p.t, got.Warning, "the partner's IDs")
-		want[0].Warning = got.Warning
-	}
-
 	if diff := cmp.Diff(want[0], got); diff != "" {
 		p.t.Fatalf("%s, %+v, %v:\n%s", p.as, p.call, in, diff)
 	}
-}
-
-// meetsImports reports whether a get looks for imports that refer to an import, or expands a reference in one.
-func (p *presentation) meetsImports(o objects.Object, included *map[urn.ID]objects.Object) bool {
-	isImport := func(o objects.Object) bool { return o.Origin != nil }
-	shown := []objects.Object{o}
-	if included != nil {
-		shown = slices.AppendSeq(shown, maps.Values(*included))
-	}
-
-	importsRefer := slices.ContainsFunc(p.referring, func(it item) bool { return isImport(it.Object) })
-	if importsRefer && slices.ContainsFunc(shown, isImport) {
-		return true
-	}
-
-	return p.expands && isImport(o) && slices.ContainsFunc(itemOf(o).elements("data.ref"), func(v any) bool {
-		id, _ := v.(string)
-		return urn.IsValid(urn.ID(id), urn.PrefixObject)
-	})
 }

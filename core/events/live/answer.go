@@ -16,7 +16,7 @@ import (
 type answer struct {
 	// digest covers all that a watch shows. It is empty if the list has failed.
 	digest string
-	// shown are the items and the included objects.
+	// shown are the items and the included objects. An import also has its partner's ID, by which imports refer to it.
 	shown   []urn.ID
 	targets targetLog
 }
@@ -88,6 +88,9 @@ func answerOf(page op.Page[objects.Object]) (a answer, _ error) {
 
 	for i := range shown {
 		a.shown = append(a.shown, shown[i].ID)
+		if origin := shown[i].Origin; origin != nil {
+			a.shown = append(a.shown, urn.ID(origin.ObjectID))
+		}
 	}
 
 	// The cursor can name an object that the caller does not read.

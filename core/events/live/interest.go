@@ -62,7 +62,8 @@ type interest struct {
 	isOpen bool
 	// reached has the objects that the list looks up by their IDs, and links those that give access to them.
 	reached, links tokens
-	// reachedTypes, which can have anyType, stands for further ones that the caller reads. isPublic adds the public ones.
+	// reachedTypes, which can have anyType and anyImport, stands for further ones that the caller reads. isPublic adds
+	// the public ones.
 	reachedTypes tokens
 	isPublic     bool
 
@@ -141,11 +142,23 @@ func (l *list) loadDependencies(v *op.View) {
 		l.addDependency(v, d, effect)
 	}
 
+	l.reachImports(v, all)
+
 	// A filter without the values of its subqueries only matches more.
 	_ = runQuery(v, func(v *op.View) error { return all[0].Resolve(v, l.limit(maxSubqueryBytes)) })
 
 	l.reached = l.reached.sorted()
 	l.links = l.links.sorted()
+}
+
+// reachImports adds the imports by which the conditions of a list translate IDs.
+func (l *list) reachImports(v *op.View, all []*objects.Dependency) {
+	for _, d := range all {
+		l.reachByID(v, d.NamedImports)
+		if d.ComparesReferences {
+			l.reachedTypes = append(l.reachedTypes, anyImport).sorted()
+		}
+	}
 }
 
 // isStrict reports whether a read policy records the queries that test the content of a type, or of any if it is empty.
@@ -310,17 +323,21 @@ func (i *interest) hasSubject(c *change) bool {
 
 // reaches reports whether the list may get an object by its ID.
 func (i *interest) reaches(o *changedObject) bool {
-	if i.reached.has(o.token) {
+	if i.reached.has(o.token) || (o.origin != o.token && i.reached.has(o.origin)) {
 		return true
 	}
 
-	if !i.reachedTypes.has(o.typ) && !i.reachedTypes.has(anyType) {
+	if !i.reachedTypes.has(o.typ) && !i.reachedTypes.has(anyType) && !i.reachesAsImport(o) {
 		return false
 	}
 
 	held := o.holders().tokens
 
 	return held.meets(i.caller.reach.holders) || (i.isPublic && held.has(anyPublic))
+}
+
+func (i *interest) reachesAsImport(o *changedObject) bool {
+	return o.header.IsImport() && i.reachedTypes.has(anyImport)
 }
 
 // covers reports whether an object may be one of a dependency, before or after its change.

@@ -18,6 +18,8 @@ type changedObject struct {
 	id urn.ID
 	// token and typ are the tokens of its ID and of its type.
 	token, typ token
+	// origin is the token of the ID that an import has at its partner, and otherwise equals token.
+	origin token
 
 	batch    *Batch
 	revision uint64
@@ -42,7 +44,18 @@ type content struct {
 }
 
 func newChangedObject(b *Batch, revision uint64, h *objects.Header) *changedObject {
-	return &changedObject{id: h.ID, token: tokenOf(h.ID), typ: typeToken(h.Type), batch: b, revision: revision, header: h}
+	o := &changedObject{id: h.ID, token: tokenOf(h.ID), typ: typeToken(h.Type), batch: b, revision: revision, header: h}
+	o.origin = o.token
+	if h.IsImport() {
+		o.origin = tokenOf(h.Origin.ObjectID)
+	}
+
+	return o
+}
+
+// hasType reports whether the object has a type, which can be anyType or anyImport.
+func (o *changedObject) hasType(typ token) bool {
+	return typ == o.typ || typ == anyType || (typ == anyImport && o.header.IsImport())
 }
 
 // eachSide calls fn with the states before and after the revision in which the object exists.

@@ -62,7 +62,7 @@ func (s *Summary) mayConcern(c *change) bool {
 	}
 
 	for _, o := range c.objects {
-		if s.ids.has(o.token) {
+		if s.ids.has(o.token) || s.ids.has(o.origin) {
 			return true
 		}
 
@@ -77,7 +77,7 @@ func (s *Summary) mayConcern(c *change) bool {
 }
 
 func (c *clue) fits(o *changedObject) bool {
-	if (c.typ != o.typ && c.typ != anyType) || !c.holders.meets(&o.holders().bits) {
+	if !o.hasType(c.typ) || !c.holders.meets(&o.holders().bits) {
 		return false
 	}
 

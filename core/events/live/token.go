@@ -23,6 +23,8 @@ const (
 	anyPublic
 	// anyType is a subject of each change of a type.
 	anyType
+	// anyImport stands for the types of all imports.
+	anyImport
 )
 
 // tokenOf returns the token of an ID. It ignores the prefix, which differs between the names of one scope.

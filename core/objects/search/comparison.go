@@ -133,7 +133,17 @@ func (p *parser) compare(left expression, op operator, right side) condition {
 	p.mention(m)
 	p.mention(*m.Other)
 
-	return condition{op: op, comparesPaths: true, path: p.query.useExpression(left), other: p.query.useExpression(other)}
+	c := condition{op: op, comparesPaths: true, path: p.query.useExpression(left), other: p.query.useExpression(other)}
+	switch {
+	case op != equal || !p.isFilter():
+	case left.isReference() && other.isID():
+		c.comparesID = true
+	case left.isID() && other.isReference():
+		c.comparesID = true
+		c.path, c.other = c.other, c.path
+	}
+
+	return c
 }
 
 // compareWith returns the comparison of an expression with literals. If one of these is a time, all are.
@@ -155,6 +165,10 @@ func (p *parser) compareWith(left expression, op operator, literals ...literal) 
 	}
 
 	p.mention(m)
+
+	if roleOf(op) == Equated && p.isFilter() && left.isReference() && slices.ContainsFunc(c.values, Value.isObjectID) {
+		c.ids = p.query.matchIDs(false, c.values)
+	}
 
 	return c
 }

@@ -28,12 +28,16 @@ type condition struct {
 	hasSubquery bool
 	// comparesPaths is set for a comparison of path with other, which has no values.
 	comparesPaths bool
-	operands      []condition
+	// comparesID adds that path is a reference, and other the ID of an object.
+	comparesID bool
+	operands   []condition
 	// path and other are indexes of Query.paths.
 	path, other int
 	values      []Value
 	// checks watch the literals that look like times.
 	checks []*textCheck
+	// ids is nil unless the values can be the IDs of copies.
+	ids *idMatch
 }
 
 // verdict is the result of a condition. It is unknown if it depends on the rest of a value that was cut.
@@ -59,6 +63,12 @@ type cells struct {
 	values  []Value
 	meter   meter
 	folder  caseFolder
+	// table has the class and the owner for columns. valuesImporter is Document.Importer for values.
+	table          *Row
+	valuesImporter []byte
+	// copies is nil without a run. resolvedIDs has its results, by qualified ID.
+	copies      Copies
+	resolvedIDs map[string]Value
 	// derived and steps belong to the query.
 	derived []*derivation
 	steps   *stepper
@@ -108,12 +118,20 @@ func (c *condition) eval(row *cells) (result verdict) {
 
 func (c *condition) evalComparison(row *cells) verdict {
 	v := row.at(c.path)
+	if c.comparesID {
+		return c.evalWithID(v, row)
+	}
+
 	if c.comparesPaths {
 		return c.evalPaths(v, row.at(c.other), row)
 	}
 
 	for i := 0; i < len(c.checks) && !row.hasOffers; i++ {
 		c.checks[i].note(v)
+	}
+
+	if c.ids != nil {
+		return c.evalIDs(v, row)
 	}
 
 	return c.evalValue(v, row)

@@ -5,6 +5,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/urn"
 )
 
 // Document is one object as a query sees it. A query and a table keep no part of it after they have asked for the next one.
@@ -13,6 +14,8 @@ type Document struct {
 	Property func(name string) Value
 	// Data is the content in JSON; nil if it cannot be read.
 	Data []byte
+	// Importer is the owner if the object is a copy from a partner, and otherwise empty.
+	Importer urn.ID
 	// Work is the work that was done on the object, beyond reading it.
 	Work int
 

@@ -55,7 +55,8 @@ type derivation struct {
 	skipped bool
 
 	// from is the last stored value, and to its result. A row is asked for several times, and neighbours are often equal.
-	from, to Value
+	// from has qualified IDs, and reached is the result with them.
+	from, to, reached Value
 }
 
 // useExpression is use for an expression.
@@ -107,24 +108,30 @@ func (q *Query) zone() *time.Location {
 // of returns the value for the current object. It is unknownCell if a stored value was cut.
 func (d *derivation) of(row *cells) Value {
 	from := d.stored(row)
-	switch {
-	case from.tag() == tagCut:
+	if from.tag() == tagCut {
 		return unknownCell
-	case bytes.Equal(from, d.from):
+	}
+
+	if len(d.steps) > 0 && d.route[0].InData() {
+		from = from.qualified(row.importer())
+	}
+
+	if bytes.Equal(from, d.from) {
 		return d.to
 	}
 
-	to := row.steps.follow(d.steps, from, row)
+	d.reached = row.steps.follow(d.steps, from, row)
+	d.to = d.reached.unqualified()
 	if d.isTime {
-		to = d.times(to, row)
+		d.to = d.times(d.to, row)
 	}
 
-	if !row.meter.exhausted {
-		d.from = from
-		d.to = to
+	d.from = from
+	if row.meter.exhausted { // the result is incomplete
+		d.from = unknownCell
 	}
 
-	return to
+	return d.to
 }
 
 // stored returns the values at the sources as one.
@@ -173,14 +180,5 @@ func (d *derivation) times(v Value, row *cells) Value {
 		return t
 	}
 
-	if v.tag() != tagList {
-		return convert(v)
-	}
-
-	var all []Value
-	for e := range v.elements() {
-		all = append(all, convert(e))
-	}
-
-	return listOf(all)
+	return v.mapped(convert)
 }

@@ -72,5 +72,9 @@ func (f *Finder) selected() Value {
 		f.values = append(f.values, f.run.at.At(path))
 	}
 
-	return either(f.values)
+	if !f.run.paths[f.run.selected[0]].InData() {
+		return either(f.values)
+	}
+
+	return either(f.values).qualified(f.run.at.importerOf(f.run.at.n))
 }

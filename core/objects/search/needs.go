@@ -7,7 +7,8 @@ import (
 	"unique"
 )
 
-// Class is the property of an object that decides, with its owner, how a Gate admits it.
+// Class is the property of an object that decides, with its owner, how a Gate admits it. Its first byte has flags,
+// such as ClassCopy.
 const Class = "class"
 
 // Since is the property with the moment at which the grant of an object began, if a Gate can need it. It is not

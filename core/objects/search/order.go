@@ -71,7 +71,7 @@ func (q *Query) OrderedReferrers() (all []*ReferrerCounts) {
 	return all
 }
 
-// Collect implements Options.Collect, for a query that selects the paths of the reference.
+// Collect implements Options.Collect, for a query with SelectReferences.
 func (c *ReferrerCounts) Collect(_ ID, values []Value) (work int) {
 	for e := range either(values).elements() {
 		if id, ok := e.objectID(); ok {

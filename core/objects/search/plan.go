@@ -109,7 +109,7 @@ func (c *condition) intervals(p Path) (all []interval, ok bool) {
 		return intersect([]interval{within}, []interval{within}), true // none if the bounds are reversed
 	}
 
-	for _, whole := range c.values {
+	for _, whole := range c.storedValues() {
 		v := sortedPart(whole, p)
 		within := interval{v, append(slices.Clip(v), 0)}
 		if c.op != in {

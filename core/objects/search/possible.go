@@ -13,7 +13,7 @@ func (q *Query) Subqueries() []*Subquery { return q.subqueries }
 // reader. A condition with a step, or with a subquery that has not run, can have any result. So can one on content that
 // a mask may hide, since the reader could otherwise measure that content by the work that follows.
 func (q *Query) MayMatch(d *Document, masks ...*redaction.Mask) bool {
-	row := cells{values: make([]Value, len(q.paths)), derived: q.derived}
+	row := cells{values: make([]Value, len(q.paths)), derived: q.derived, valuesImporter: []byte(d.Importer)}
 	for i, p := range q.paths {
 		row.values[i] = d.appendValue(nil, p)
 	}
@@ -95,7 +95,7 @@ func (q *Query) Equality() (Path, []Value) {
 		isLiteral := !c.hasSubquery || len(q.subqueries) == 0
 		hasNull := slices.ContainsFunc(c.values, func(v Value) bool { return !v.Scalar() })
 		if (c.op == equal || c.op == in) && isLiteral && !hasNull {
-			return q.paths[c.path], c.values
+			return q.paths[c.path], c.storedValues()
 		}
 	}
 

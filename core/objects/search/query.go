@@ -15,8 +15,6 @@ type Query struct {
 	Ranked bool
 	// Zone is the zone of the times without an offset in time(); nil for UTC. It must be set before anything is parsed.
 	Zone *time.Location
-	// FollowsImports is set by the code that runs the query, if it has met references in the copies from a partner.
-	FollowsImports bool
 
 	// paths are the stored values that the query reads. If derived has an entry at the same index, it uses that instead.
 	paths   []Path
@@ -32,7 +30,10 @@ type Query struct {
 	searchIn []Path
 	warning  string
 	// selected are the indexes of the paths whose values Options.Collect gets.
-	selected []int
+	selected    []int
+	selectedIDs idForm
+	// idMatches belong to the filter.
+	idMatches []*idMatch
 	// hidden are the paths that NoteMask has found, and hiddenInner the ones from NoteHiddenIn.
 	hidden      []int
 	hiddenInner []string
@@ -121,11 +122,13 @@ func (q *Query) In(p Path, values []Value) {
 	q.filter.operands = append(q.filter.operands, condition{op: in, path: q.use(p), values: values})
 }
 
-// InAny is In for a value at any of some paths.
-func (q *Query) InAny(paths []Path, values []Value) {
+// RefersTo adds the condition that a reference at any of some paths names one of some objects, which the caller reads.
+func (q *Query) RefersTo(paths []Path, ids []Value) {
 	first := len(q.filter.operands)
+	match := q.matchIDs(true, ids)
 	for _, p := range paths {
-		q.In(p, values)
+		q.In(p, ids)
+		q.filter.operands[len(q.filter.operands)-1].ids = match
 	}
 
 	if len(paths) > 1 {

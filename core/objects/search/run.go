@@ -18,6 +18,8 @@ type Run struct {
 	Options
 	*meter
 	plan *plan
+	// plansForCopies reports that the plan was made after the IDs of the filter were translated.
+	plansForCopies bool
 
 	// found has the keys of the best matches. unread has the keys of objects that may match.
 	found, unread best
@@ -61,6 +63,8 @@ type Options struct {
 	Revision uint64
 	// Read returns an object from the state, or nil if the caller does not get it.
 	Read func(ID) *Document
+	// Copies is needed if a copy from a partner can be among the objects or their targets.
+	Copies Copies
 	// Replaced, unless nil, has the objects whose rows do not count. The caller passes them to Add.
 	Replaced *IDSet
 	// HasOffers reports that Evaluate also gets offered objects.
@@ -71,8 +75,10 @@ type Options struct {
 
 // Start returns a run without objects.
 func (q *Query) Start(o Options) *Run {
-	return newRun(q, o, newPlan(q, o.Limit > 0 && !o.Count && !q.Ranked))
+	return newRun(q, o, q.newPlan(o))
 }
+
+func (q *Query) newPlan(o Options) *plan { return newPlan(q, o.Limit > 0 && !o.Count && !q.Ranked) }
 
 func newRun(q *Query, o Options, p *plan) *Run {
 	r := &Run{Query: q, Options: o, plan: p, found: best{n: o.Offset + o.Limit + 1}, floor: o.After}
@@ -81,6 +87,8 @@ func newRun(q *Query, o Options, p *plan) *Run {
 	r.excess = -maxExcess
 	r.row.derived = q.derived
 	r.row.steps = q.steps
+	r.row.table = &r.at.Row
+	r.row.copies = o.Copies
 	r.row.spend = r.spend
 	r.row.hasOffers = o.HasOffers
 
@@ -221,6 +229,7 @@ func (r *Run) read(id ID) bool {
 
 	r.excess -= excessPerRead
 	r.row.values = make([]Value, len(r.paths))
+	r.row.valuesImporter = []byte(d.Importer)
 	for i, p := range r.paths {
 		r.row.values[i] = d.appendValue(nil, p)
 		r.spend(d.Work)
@@ -255,7 +264,7 @@ func (r *Run) match(id ID) {
 	if r.Count && r.counted.Add(id) && r.Collect != nil {
 		r.values = r.values[:0]
 		for _, path := range r.selected {
-			v := r.row.at(path)
+			v := r.selectedAt(path)
 			r.values = append(r.values, v)
 			r.excess -= excessPerByte * len(v)
 		}

@@ -77,6 +77,10 @@ func (r *Run) ScanOnce(ids iter.Seq[ID], source int, gate Gate, read func(ID) *D
 
 // scanBlock adds the objects of a block, or its walk.
 func (r *Run) scanBlock(p *part, source int) {
+	if p.classFlags()&ClassCopy != 0 {
+		r.planForCopies()
+	}
+
 	plain := isPlain(p.block, r.at.gate, source)
 	r.spend(workPerKey + r.at.gate.Work())
 	if plain {

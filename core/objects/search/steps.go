@@ -23,8 +23,8 @@ type Step struct {
 
 // Targets are the objects that references name, as the caller reads them.
 type Targets interface {
-	// Value returns the whole value at the path of a step, and the work of reading it. The value is null if the caller
-	// does not get the object, and must not change afterwards.
+	// Value returns the result of Document.ValueAt or Finder.Find for a step, and the work of reading it. The value is
+	// null if the caller does not get the object, and must not change afterwards.
 	Value(step *Step, id ID) (v Value, work int)
 }
 
@@ -99,7 +99,7 @@ func (s *stepper) follow(steps []*Step, reference Value, row *cells) Value {
 }
 
 func (s *stepper) followOne(steps []*Step, reference Value, row *cells) Value {
-	id, ok := reference.objectID()
+	id, ok := row.resolved(reference).objectID()
 	if !ok {
 		return nil
 	}
@@ -147,12 +147,17 @@ func (v Value) objectID() (ID, bool) {
 	return urn.ID(v[len(idPrefix)-1:][:1+digits]).Bytes()
 }
 
-// ValueAt returns the value at a path of an object. Further paths name the same field, if it was renamed.
+// ValueAt returns the value at a path of an object, for a step. Further paths name the same field, if it was renamed.
+// The IDs in the data of a copy are qualified.
 func (d *Document) ValueAt(paths []Path) Value {
 	values := make([]Value, len(paths))
 	for i, p := range paths {
 		values[i] = d.appendValue(nil, p)
 	}
 
-	return either(values)
+	if !paths[0].InData() {
+		return either(values)
+	}
+
+	return either(values).qualified([]byte(d.Importer))
 }

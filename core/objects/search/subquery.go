@@ -29,6 +29,8 @@ type Subquery struct {
 	Type  string
 	Owned bool
 
+	comparesReferences bool
+
 	values map[string]struct{}
 	bytes  int
 }
@@ -61,7 +63,10 @@ func (p *parser) inSubquery(left expression, start int) condition {
 	m.Other.Type = s.Type
 	p.root.mentions = append(p.root.mentions, m, *m.Other)
 
-	return condition{op: in, hasSubquery: true, path: outer.useExpression(left)}
+	ids := s.relate(outer, left, selected)
+	s.comparesReferences = ids != nil || s.selectedIDs != asSent
+
+	return condition{op: in, hasSubquery: true, path: outer.useExpression(left), ids: ids}
 }
 
 // from scans the rest of a subquery after its selected path, with its closing parenthesis.
@@ -109,7 +114,7 @@ func (s *Subquery) Collect(_ ID, values []Value) (work int) {
 		return 0
 	}
 	for e := range values[0].elements() {
-		if _, known := s.values[string(e)]; e.Scalar() && !known {
+		if _, known := s.values[string(e)]; (e.Scalar() || e.tag() == tagQualified) && !known {
 			s.values[string(e)] = struct{}{}
 			s.bytes += len(e)
 		}
@@ -139,7 +144,7 @@ func (s *Subquery) Exceeded() *fault.Fault {
 
 // Resolve calls run for each subquery of the filter, which must pass the matching objects to Subquery.Collect. It then puts their values
 // into the filter. It must be called before Start.
-func (q *Query) Resolve(run func(*Subquery) error) error {
+func (q *Query) Resolve(run func(*Subquery) error, copies Copies) error {
 	if len(q.subqueries) == 0 {
 		return nil
 	}
@@ -150,9 +155,13 @@ func (q *Query) Resolve(run func(*Subquery) error) error {
 		}
 
 		q.skippedTimes = cmp.Or(q.skippedTimes, s.SkippedTimes())
+
+		values := make([]Value, 0, len(s.values))
 		for _, value := range slices.Sorted(maps.Keys(s.values)) {
-			conditions[i].values = append(conditions[i].values, Value(value))
+			values = append(values, Value(value))
 		}
+
+		conditions[i].setValues(values, copies)
 	}
 	q.subqueries = nil
 	return nil

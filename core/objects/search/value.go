@@ -32,6 +32,8 @@ const (
 	tagList
 	// tagCut is followed by the beginning of a value that is too long for a column.
 	tagCut
+	// tagQualified is followed by an ID from the data of a copy, and by its importer. It exists only during a query.
+	tagQualified
 )
 
 // ValueOf returns the Value of a JSON value that is not a list.

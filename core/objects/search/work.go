@@ -13,6 +13,8 @@ const (
 	workPerValue = 160
 	// workPerLookup is for finding a group.
 	workPerLookup = 16
+	// workPerCopy is for finding the copy of a partner's object.
+	workPerCopy = 1 << 10
 	// workPerTime is for reading a time.
 	workPerTime = 64
 	// workPerCharacter is for a character that is not ASCII, and workPerNewCharacter for its first occurrence.
