@@ -185,7 +185,8 @@ func (o Objects[D, C, U, P, M]) All(ctx context.Context, in objects.ListInput) i
 }
 
 // Included returns the target of a reference from the field Included of a response. It returns false if the response
-// lacks the object, or if that does not fit the generated type.
+// lacks the object, or if that does not fit the generated type. If the reference can be in a copy from a partner, use
+// IncludedFrom.
 func Included[D any, R Reference[D]](included *map[urn.ID]objects.Object, id R) (Object[D], bool) {
 	if included == nil {
 		return Object[D]{}, false
@@ -195,6 +196,14 @@ func Included[D any, R Reference[D]](included *map[urn.ID]objects.Object, id R) 
 	object, misfit := decode[D]((*included)[urn.ID(id)], name)
 
 	return object, misfit == nil
+}
+
+// IncludedFrom is Included for a reference in the data of an object. If that is a copy from a partner, it contains the
+// partner's IDs, and the target is another copy of the same connector.
+func IncludedFrom[D any, R Reference[D]](
+	included *map[urn.ID]objects.Object, from objects.Object, id R,
+) (Object[D], bool) {
+	return Included(included, R(from.Target(urn.ID(id))))
 }
 
 func (o Objects[D, C, U, P, M]) result(raw objects.Object, err error) (Object[D], error) {

@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/search"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/datafile"
 	"github.com/weir-store/weir/internal/importplan"
@@ -150,6 +151,9 @@ type targets map[urn.ID]listed
 func (t targets) cell(o listed, route search.Route) (_ canon.Value, hidden bool) {
 	value := o.value(route[0])
 	hidden = o.hides(route[0])
+	if route.HasSteps() {
+		value = o.targetKeys(route[0])
+	}
 
 	for i, path := range route[1:] {
 		var hides bool
@@ -160,6 +164,28 @@ func (t targets) cell(o listed, route search.Route) (_ canon.Value, hidden bool)
 	return value, hidden
 }
 
+// targetKeys returns the value at a path with the keys of targets in place of its IDs. They differ for an import.
+func (o listed) targetKeys(path search.Path) canon.Value {
+	value := o.value(path)
+	if o.Origin == nil || !path.InData() {
+		return value
+	}
+
+	return o.withTargetKeys(value)
+}
+
+func (o listed) withTargetKeys(value canon.Value) canon.Value {
+	switch value.Kind {
+	case canon.Array:
+		value.Elems = slicesx.Map(value.Elems, o.withTargetKeys)
+	case canon.String: // missing targets stay distinct, and name no object
+		value.Text = cmp.Or(string(o.Target(urn.ID(value.Text))), "missing "+value.Text)
+	default:
+	}
+
+	return value
+}
+
 // follow returns the value in the target of a reference, or the list of them for a list. It is null for an unreadable
 // target. A target that a list repeats is left out, or the cell could be thousands of times larger than the page. With
 // flatten, lists in the targets become parts of one list, for a further step.
@@ -168,6 +194,10 @@ func (t targets) follow(reference canon.Value, path search.Path, flatten bool) (
 		target, ok := t[urn.ID(reference.Text)]
 		if !ok {
 			return canon.Value{}, false
+		}
+
+		if flatten {
+			return target.targetKeys(path), target.hides(path)
 		}
 
 		return target.value(path), target.hides(path)

@@ -51,6 +51,7 @@ class WatchState:
         #: The page that the callback got last, as text. The callback may change the page itself.
         self._shown: Optional[str] = None
         self._included: Collection[str] = ()
+        self._has_copies = False
         self._listing = False
         self._failures = 0
         self._retry_after = 0.0
@@ -75,6 +76,8 @@ class WatchState:
         if not self.query.get("expand"):
             return False
         if self._in_branch:  # the event of a draft does not have the ID under which it is included
+            return True
+        if self._has_copies and event["type"] == "object.created":  # a copy can arrive before its target
             return True
         # A running list can include other objects, and a restored or transferred object can join those that are included.
         return self._listing or event["target_id"] in self._included or event["type"] not in ("object.created", "object.updated", "object.deleted")
@@ -118,6 +121,7 @@ class WatchState:
 
     def _show(self, page: schema.ObjectPage) -> Optional[schema.ObjectPage]:
         self._included = frozenset(page.get("included") or ())
+        self._has_copies = any("origin" in o for o in [*page["items"], *(page.get("included") or {}).values()])
         self._listing = False
         content: Mapping[str, Any] = page
         text = encode([content["items"], content["has_more"], content.get("total"), content.get("included") or {}])  # cursors differ for equal pages

@@ -96,11 +96,31 @@ func referenceAt(item *value, p path) urn.ID {
 	if !v.isID() {
 		return ""
 	}
+
+	if isFromPartner(item, p) {
+		if local := item.at(path{"origin", "references", v.text}); local != nil {
+			return urn.ID(local.text)
+		}
+
+		return ""
+	}
+
 	kind := item.at(p.sibling(strings.TrimSuffix(p.last(), "_id") + "_type"))
 	if kind != nil && kind.text != "principal" && !urn.IsValidShape(urn.ID(v.text)) {
 		return ""
 	}
 	return urn.ID(v.text)
+}
+
+// isFromPartner reports whether the value at a path of an import, or of one of its versions, is the partner's. Such an
+// ID must not get the name of a local record.
+func isFromPartner(item *value, p path) bool {
+	origin := item.at(path{"origin"})
+	if origin == nil || (origin.text != "import" && origin.at(path{"connector_id"}) == nil) {
+		return false
+	}
+
+	return p[0] == "data" || slices.Equal(p, path{"origin", "object_id"})
 }
 
 // namePath returns the column for the names of the IDs at a path: actor_name for actor_id, and created_by_name for created_by.

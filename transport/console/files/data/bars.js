@@ -75,7 +75,7 @@ export function barChart(rows, counter, narrow, signal) {
     else all.sort((a, b) => sizeOf(b) - sizeOf(a));
     const groups = isPeriod ? all.slice(-limit) : all.slice(0, limit);
     if (groups.length === 0) return empty("There is nothing to count.");
-    const label = await labelsOf(column, groups.map((group) => group.value), rows.view, loading);
+    const label = await labelsOf(column, groups.map((group) => group.value), rows, loading);
     const longest = Math.max(...groups.map((group) => Math.abs(sizeOf(group))));
     const bars = groups.map((group) => bar(label(group.value), sum ? textOf(Object.values(group.sum ?? {})[0]) : number(group.count),
       sizeOf(group) / longest || 0, () => narrow(conditionOf(column, group.value, isPeriod))));

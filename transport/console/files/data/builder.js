@@ -165,7 +165,7 @@ function facet(column, { rows, counter, change }, signal) {
     const all = await counter({ ...unfiltered, group_by: path, groups: maxValues }, signal);
     const found = [...(column.field.choices ?? []).slice(0, maxValues), ...(all.groups ?? []).map((group) => group.value)];
     const byLiteral = new Map(found.filter((value) => value !== null).map((value) => [literalOf(value), value]));
-    const label = await labelsOf(column, [...byLiteral.values()], rows.view, signal);
+    const label = await labelsOf(column, [...byLiteral.values()], rows, signal);
     const buttons = new Map([...byLiteral].map(([literal, value]) =>
       [literal, button([label(value), " ", h("span", { class: "amount" })], () => toggle(literal), { class: pillClass(column, value) })]));
     reserveRoom(buttons, all);

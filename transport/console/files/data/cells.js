@@ -97,10 +97,25 @@ export class Cells {
    * @param {StoredObject} row
    */
   #sources(column, row) {
+    const targets = (/** @type {StoredObject} */ from, /** @type {string} */ path) =>
+      [valueOf(from, path)].flat().flatMap((id) => this.rows.target(row, id, from) ?? []);
     const follow = (/** @type {StoredObject[]} */ objects, /** @type {string} */ path) =>
-      [...new Set(objects.flatMap((o) => valueOf(o, path)))].flatMap((id) => this.rows.target(row, id) ?? []);
+      [...new Set(objects.flatMap((o) => targets(o, path)))];
 
     return column.references.reduce(follow, [row]);
+  }
+
+  /**
+   * Returns the object that a value of a cell refers to, if the page includes it.
+   * @param {DataColumn} column
+   * @param {StoredObject} row
+   * @param {unknown} value
+   */
+  #target(column, row, value) {
+    if (!isReference(value)) return undefined;
+    const path = column.target || column.path;
+    const from = this.#sources(column, row).find((o) => [valueOf(o, path)].flat().includes(value));
+    return from && this.rows.target(row, value, from);
   }
 
   /**
@@ -121,15 +136,16 @@ export class Cells {
   text(column, row) {
     const keyed = this.rows.keys.target(column, row);
     if (keyed) return `${titleOf(keyed)} ${textOf(valueOf(row, column.path))}`;
-    return this.values(column, row).slice(0, maxItems).map((value) => this.#name(row, value)).join(", ");
+    return this.values(column, row).slice(0, maxItems).map((value) => this.#name(column, row, value)).join(", ");
   }
 
   /**
+   * @param {DataColumn} column
    * @param {StoredObject} row
    * @param {unknown} value
    */
-  #name(row, value) {
-    const target = this.rows.target(row, value);
+  #name(column, row, value) {
+    const target = this.#target(column, row, value);
     if (target) return titleOf(target);
     return isReference(value) ? shortID(String(value)) : textOf(value);
   }
@@ -204,7 +220,7 @@ export class Cells {
   #value(column, row, value) {
     if (isPrincipal(column)) return principals.text(String(value));
     if (isInstant(value)) return isOwnTime(column) ? ago(String(value)) : timeText(String(value), textOf(value));
-    const target = this.rows.target(row, value);
+    const target = this.#target(column, row, value);
     if (target) return this.#link(target);
     if (isReference(value)) return h("code", { title: String(value) }, shortID(String(value)));
     return h(isObject(value) || Array.isArray(value) ? "code" : "bdi", {}, textOf(value));
@@ -232,7 +248,7 @@ export class Cells {
    * @param {unknown} value
    */
   #funnel(column, row, value) {
-    const shown = isInstant(value) ? day(String(value)) : this.#name(row, value) || "empty";
+    const shown = isInstant(value) ? day(String(value)) : this.#name(column, row, value) || "empty";
     const label = `Show only this ${isPrincipal(column) ? column.label : `${column.label}: ${shown}`}`;
     const attributes = { class: "funnel", "aria-label": label, title: label };
     return canFilter(column, value) && button("", (event) => this.#apply(column, value, event), attributes);

@@ -1,6 +1,6 @@
 // The panel in which the user chooses the columns and their order.
 import { announce, button, fill, h, icon, note } from "../ui/dom.js";
-import { keysIn, Shape, titleKey, valueOf } from "./columns.js";
+import { keysIn, localID, Shape, titleKey, valueOf } from "./columns.js";
 import { contractsOf } from "./fields.js";
 import { targetsOf } from "./groups.js";
 
@@ -16,7 +16,8 @@ const [maxListed, maxTargets] = [60, 20];
  * @returns {Promise<[string, string][]>}
  */
 async function targetColumns(column, shape, view, signal) {
-  const targets = await targetsOf(shape.samples.flatMap((o) => valueOf(o, column.path)), maxTargets, view, signal);
+  const ids = shape.samples.flatMap((o) => [valueOf(o, column.path)].flat().map((value) => localID(o, value)));
+  const targets = await targetsOf(ids, maxTargets, view, signal);
   const type = column.field.references || targets[0]?.type || "";
   const inner = new Shape(await contractsOf(type, view.org || targets[0]?.org_id || "", signal), targets);
   const keys = inner.keys().filter((key) => key.startsWith("data."));

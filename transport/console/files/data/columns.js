@@ -47,6 +47,18 @@ export const valueOf = (object, path) => (propertyColumns.has(path) ? object[pat
 /** @param {unknown} value */
 export const isReference = (value) => typeof value === "string" && prefixOf(value) === "obj";
 
+/**
+ * Returns the ID of the object that a value in the data of an object names; empty for none. A copy has the IDs of its
+ * partner, which name only the copies that expand has found.
+ * @param {StoredObject} from
+ * @param {unknown} value
+ * @returns {string}
+ */
+export function localID({ origin }, value) {
+  if (!isReference(value)) return "";
+  return origin ? origin.references?.[String(value)] ?? "" : String(value);
+}
+
 /** @type {WeakMap<DataField, DataField[]>} */
 const members = new WeakMap();
 

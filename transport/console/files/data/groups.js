@@ -29,14 +29,16 @@ export async function targetsOf(values, want, view, signal) {
 
 /**
  * Returns a function that shows each of some values of a column. It reads the names of their targets in one call.
+ * If the view has copies, an ID can be a partner's, so it gets no name.
  * @param {import("./columns.js").DataColumn} column
  * @param {unknown[]} values
- * @param {import("./view.js").DataView} view
+ * @param {import("./rows.js").Rows} rows
  * @param {AbortSignal} signal
  * @returns {Promise<(value: unknown) => Child>}
  */
-export async function labelsOf(column, values, view, signal) {
-  const targets = await targetsOf(values, maxNamed, view, signal);
+export async function labelsOf(column, values, { shape, view }, signal) {
+  const hasCopies = (column.target ? shape.targets : shape.samples).some((o) => o.origin);
+  const targets = hasCopies ? [] : await targetsOf(values, maxNamed, view, signal);
   const names = new Map(targets.map((o) => [o.id, titleOf(o)]));
   return (value) => {
     if (value === null || value === "") return h("em", {}, value === null ? "no value" : "empty text");

@@ -1,11 +1,12 @@
 // The data of an object for reading: its fields with their labels, or JSON.
-import { isObject } from "../api.js";
+import { call, isObject } from "../api.js";
 import { objectLink, Titles } from "../names.js";
 import { fill, h } from "../ui/dom.js";
 import { empty, region } from "../ui/states.js";
 import { viewSwitch } from "../ui/switch.js";
 import { json, timeText } from "../ui/text.js";
 import { param, update } from "../url.js";
+import { isReference, localID } from "./columns.js";
 import { fieldsOf, kindOf, valueAt } from "./fields.js";
 
 /** @typedef {import("./fields.js").DataField} DataField */
@@ -16,6 +17,9 @@ const [maxMembers, maxItems, maxDepth] = [200, 50, 4];
 /** The number of references whose titles are read. Each read is an entry in the audit trail. */
 const maxTitles = 50;
 
+/** The limit of object.get for the paths of references. */
+const maxExpanded = 8;
+
 /** @param {string} text */
 const remark = (text) => h("span", { class: "secondary" }, text);
 
@@ -24,10 +28,12 @@ class Reading {
   #references = 0;
 
   /**
+   * @param {StoredObject} object
    * @param {AbortSignal} signal
    * @param {string} branch
    */
-  constructor(signal, branch) {
+  constructor(object, signal, branch) {
+    this.object = object;
     this.signal = signal;
     this.branch = branch;
   }
@@ -65,12 +71,21 @@ class Reading {
       case "time":
         return timeText(value);
       case "reference":
-        this.#references++;
-        if (this.#references > maxTitles) return h("code", {}, value);
-        return objectLink(value, this.#titles.text(value, this.signal, field.references || undefined), this.branch);
+        return this.#reference(field, value);
       default:
         return h("bdi", { class: "text" }, value);
     }
+  }
+
+  /**
+   * @param {DataField} field
+   * @param {string} value
+   */
+  #reference(field, value) {
+    const id = localID(this.object, value);
+    this.#references++;
+    if (!id || this.#references > maxTitles) return h("code", {}, value);
+    return objectLink(id, this.#titles.text(id, this.signal, field.references || undefined), this.branch);
   }
 
   /**
@@ -91,6 +106,23 @@ class Reading {
 }
 
 /**
+ * Returns an object with origin.references for its top-level fields, if it is a copy from a partner.
+ * @param {StoredObject} o
+ * @param {DataField[]} fields
+ * @param {AbortSignal} signal
+ * @returns {Promise<StoredObject>}
+ */
+async function withReferences(o, fields, signal) {
+  const referring = fields.filter((field) => [valueAt(o.data ?? {}, [field.name])].flat().some(isReference));
+  if (!o.origin || referring.length === 0) return o;
+
+  const expand = referring.slice(0, maxExpanded).map((field) => field.path).join(",");
+  const input = { id: o.id, expand, fields: "id", expand_fields: "id" };
+  const expanded = await call("object.get", input, { at: param("at"), signal }).catch(() => o); // the IDs remain
+  return { ...o, origin: expanded.origin };
+}
+
+/**
  * Returns the data of an object. The parameter "as" selects JSON.
  * @param {StoredObject} o
  * @param {AbortSignal} signal
@@ -101,7 +133,8 @@ export function dataView(o, signal, branch) {
   const body = h("div");
   const fields = () => region(signal, async (s) => {
     const all = await fieldsOf(o.type, { samples: [o], signal: s });
-    return all.length === 0 ? empty("The object has no fields.") : new Reading(signal, branch).members(all, data, 0);
+    if (all.length === 0) return empty("The object has no fields.");
+    return new Reading(await withReferences(o, all, s), signal, branch).members(all, data, 0);
   });
   const show = () => {
     const asJSON = param("as") === "json";

@@ -1,7 +1,7 @@
 // Reads the pages of a view with the objects that they refer to, and learns its columns from them.
 import { call } from "../api.js";
 import { param } from "../url.js";
-import { keysIn, Shape, titleKey } from "./columns.js";
+import { keysIn, localID, Shape, titleKey } from "./columns.js";
 import { contractsOf, orgOfSamples } from "./fields.js";
 import { asPath, partsOf } from "./filter.js";
 import { Keys } from "./keys.js";
@@ -43,10 +43,12 @@ export class Rows {
    * Returns an object that a row refers to, if the caller can read it.
    * @param {StoredObject} row
    * @param {unknown} id
+   * @param {StoredObject} from the object whose data have the ID: the row, or one of its targets
    */
-  target(row, id) {
+  target(row, id, from) {
     const included = this.#included.get(row) ?? {};
-    return typeof id === "string" && Object.hasOwn(included, id) ? included[id] : undefined;
+    const key = localID(from, id);
+    return Object.hasOwn(included, key) ? included[key] : undefined;
   }
 
   /** The shown paths, for the commands on the view. */

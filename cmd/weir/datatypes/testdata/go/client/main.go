@@ -78,7 +78,7 @@ func main() {
 	query := objects.ListInput{Where: objects.Where{Filter: filter.New("data.name = ?", "Ann").String()}}
 	query.Expand = "data.company"
 	page := must(contacts.List(ctx, query))
-	company, found := typed.Included(page.Included, *page.Items[0].Data.Company)
+	company, found := typed.IncludedFrom(page.Included, page.Items[0].Object, *page.Items[0].Data.Company)
 	expect(found && *company.Data.Employees == 3, true)
 	_, err = contacts.Get(ctx, objects.GetInput{ID: acme.ID})
 	expect(fault.Is(err, fault.NotFound), true)

@@ -45,7 +45,7 @@ func main() {
 	}
 
 	page := must(contacts.List(ctx, weir.ObjectListInput{Filter: filter.New("data.name = ?", "Ben").String(), Expand: "data.company"}))
-	company, found := typed.Included(page.Included, *page.Items[0].Data.Company)
+	company, found := typed.IncludedFrom(page.Included, page.Items[0].Object, *page.Items[0].Data.Company)
 	expect(found && *company.Data.Employees == 3 && company.Version == 2, true)
 
 	modification := crm.ContactModify{Add: &crm.ContactModifyAdd{DataBalance: new(must(crm.ParseNumber("0.10")))}}
