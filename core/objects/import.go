@@ -32,7 +32,7 @@ type OriginInfo struct {
 	Redacted    bool   `json:"redacted,omitempty" doc:"true if the partner has hidden fields, so that the data are incomplete"`
 	Outdated    bool   `json:"outdated,omitempty" doc:"true if the partner has a newer version that was rejected or has not arrived"`
 	// References is a pointer, so that programs can compare two origins.
-	References *map[string]urn.ID `json:"references,omitempty" doc:"with expand: for the partner's IDs in data, the keys of their copies in included; absent if there are none"`
+	References *map[string]urn.ID `json:"references,omitempty" doc:"with expand: keys in included, by partner's ID"`
 }
 
 // IsImport reports whether the object is an import.

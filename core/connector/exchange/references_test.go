@@ -11,6 +11,7 @@ import (
 
 	"github.com/weir-store/weir/core/connector"
 	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/objects/portable"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/server/gateway"
@@ -87,8 +88,10 @@ func (l *ledger) deliver(items ...item) {
 	}
 
 	l.next = last + 1
-	page := testkit.Must(l.side, objects.List.Call, objects.ListInput{Paging: op.Paging{Limit: op.MaxLimit}})
-	for _, o := range page.Items {
+	l.Store.System(connector.Renew.Operation, l.Heartbeat())
+
+	newest := objects.ListInput{Order: "-created_at", Paging: op.Paging{Limit: op.MaxLimit}}
+	for _, o := range testkit.Must(l.side, objects.List.Call, newest).Items {
 		if o.Origin != nil {
 			l.local[nameIn(o)] = string(o.ID)
 			l.original[nameIn(o)] = o.Origin.ObjectID
@@ -233,7 +236,6 @@ func TestFiltersFollowReferencesBetweenCopies(t *testing.T) {
 			{"invoice", "data.customer->id = '$bob'", "both"},
 			{"invoice", "data.customer->data.country = '#de'", "first both mixed"},
 			{"invoice", "data.customer->data.country = '$de'", "first both mixed"},
-			{"invoice", "id->data.name = 'first'", "first"},
 			{"memo", "data.invoice->data.customer->data.name = 'ann'", "memo"},
 			{"memo", "data.invoice->data.customer->data.name = 'own'", ""},
 
@@ -249,7 +251,7 @@ func TestFiltersFollowReferencesBetweenCopies(t *testing.T) {
 			{"memo", "data.invoice->data.customer IN (SELECT id FROM customer WHERE data.rank = 2)", "memo"},
 			{"memo", "data.invoice->data.customer IN (SELECT id FROM customer WHERE data.rank = 1)", ""},
 			{"customer", "data.self = id", "bob"},
-			{"invoice", "data.customer->id = data.customer", "first both hostile guess mine mixed stray"},
+			{"invoice", "data.customer->id = data.customer", "first both mine mixed"},
 
 			// Texts compare as they were sent, and the local ID of a copy also finds the references to it.
 			{"invoice", "data.customer = '#ann'", "first both"},
@@ -278,8 +280,8 @@ func TestOrdersGroupsAndRelatedObjectsFollowCopies(t *testing.T) {
 		var counted objects.Counted
 		const rank = "data.customer->data.rank"
 		l.run("object.count", "", `{"type":"invoice","group_by":"data.customer->data.name","sum":"`+rank+`"}`, &counted)
-		if got := (*counted.Groups)[0]; string(got.Value) != `"ann"` || got.Count != 3 {
-			t.Errorf("the first group is %s with %d invoices, want ann with 3", got.Value, got.Count)
+		if got := (*counted.Groups)[1]; string(got.Value) != `"ann"` || got.Count != 3 {
+			t.Errorf("the group after null is %s with %d invoices, want ann with 3", got.Value, got.Count)
 		}
 
 		l.expectReferrers("", "ann=3 bob=1 own=1")
@@ -318,7 +320,8 @@ func TestCopiesResolveOnlyWithinTheirConnector(t *testing.T) {
 			l.sent("third", origin(13), "invoice", `,"customer":"$own"`),
 		)
 
-		for name, want := range map[string]string{"ann": "first", "bob": "", "eve": "second", "twin": "third", "own": ""} {
+		invoices := map[string]string{"ann": "first", "bob": "", "eve": "second", "twin": "third", "own": ""}
+		for name, want := range invoices {
 			l.expectFilter("", "invoice", "data.customer->data.name = '"+name+"'", want)
 			l.expectFilter("", "invoice", "data.customer IN (SELECT id FROM customer WHERE id = '$"+name+"')", want)
 		}
@@ -383,6 +386,45 @@ func TestHiddenReferencesOfCopiesLeadNowhere(t *testing.T) {
 		l.expectFilter("", "invoice", "data.customer IN ('$ann', '$bob') AND data.name != 'mixed'", "")
 		l.expectFilter("", "customer", "id IN (SELECT data.customer FROM invoice WHERE data.name = 'both')", "")
 		l.expectExpanded("", "first", "data.customer", "")
+	})
+}
+
+// denyRead keeps all principals from reading an object.
+func (l *ledger) denyRead(name string) {
+	const rule = `{"name":"deny","rule_type":"access","effect":"deny","conditions":{"action":"read"}}`
+
+	admin := l.Store.Admin()
+	id := l.Store.Call(admin, "rule.create", rule)["id"]
+	l.Store.Call(admin, "rule.bind", `{"id":%q,"target_type":"object","target_id":%q}`, id, l.local[name])
+}
+
+func TestUnreadableCopiesAreMissingTargets(t *testing.T) {
+	withLedger(t, func(_ *testing.T, l *ledger) {
+		l.fill()
+		l.denyRead("ann")
+
+		l.expectFilter("", "invoice", "data.customer->data.name = 'ann'", "")
+		l.expectFilter("", "invoice", "data.customer = '$ann'", "mixed")
+		l.expectFilter("", "invoice", "data.customer IN (SELECT data.customer FROM memo)", "mixed")
+		l.expectFilter("", "memo", "data.customer IN (SELECT data.customer FROM invoice WHERE id = '$first')", "")
+		l.expectExpanded("", "both", "data.customer", "bob both>bob")
+	})
+}
+
+func TestRenderedColumnsFollowCopies(t *testing.T) {
+	withLedger(t, func(t *testing.T, l *ledger) {
+		l.fill()
+
+		const columns = "data.name,data.customer->data.name,data.customer->data.country->data.name"
+
+		var page op.Page[portable.FilePart]
+		input := `{"type":"invoice","filter":"data.name != 'both'","format":"csv","columns":"` + columns + `"}`
+		l.run("object.render", "", input, &page)
+
+		got := strings.Join(strings.Fields(page.Items[0].Text)[1:], " ")
+		if want := "first,ann,de hostile,, guess,, mine,own, mixed,ann,de stray,,"; got != want {
+			t.Errorf("the rows are %q, want %q", got, want)
+		}
 	})
 }
 

@@ -40,7 +40,8 @@ func TestWatchesFollowReferencesBetweenCopies(t *testing.T) {
 		there.Send(ann)
 		s.expect(st, "the arrival of the target", 0, 1, 2, 3, 4)
 
-		byID := s.watch(here.Owner, fmt.Sprintf(`{"type":"invoice","filter":"data.customer = '%s'"}`, here.Imports()[ann].ID))
+		copied := here.Imports()[ann].ID
+		byID := s.watch(here.Owner, fmt.Sprintf(`{"type":"invoice","filter":"data.customer = '%s'"}`, copied))
 		s.expect(byID, "the start")
 
 		send("invoice", `{"customer":%q}`, ann)
