@@ -21,12 +21,18 @@ func (h *Header) importer() urn.ID {
 
 // ClassFlags returns the flags in search.Class that queries read themselves.
 func (h *Header) ClassFlags() byte {
-	if !h.IsImport() {
-		return 0
+	switch {
+	case h.isRedactedImport():
+		return search.ClassCopy | search.ClassRedactedCopy
+	case h.IsImport():
+		return search.ClassCopy
 	}
 
-	return search.ClassCopy
+	return 0
 }
+
+// isRedactedImport reports whether the partner has hidden fields of the object.
+func (h *Header) isRedactedImport() bool { return h.IsImport() && h.Origin.Redacted }
 
 // importOf returns the local ID for an ID in the data of a connector's import. It decides no access.
 func (f *targetFinder) importOf(connector, origin urn.ID) (urn.ID, bool) {

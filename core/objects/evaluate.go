@@ -353,6 +353,9 @@ func (q *query) read(id search.ID) *search.Document {
 
 	d, mask := document(q.v, h)
 	q.NoteMask(mask)
+	if h.isRedactedImport() {
+		q.NoteRedactedCopy()
+	}
 
 	return d
 }

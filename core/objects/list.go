@@ -131,7 +131,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Object]]{
 
 	isEmpty := len(page.Items) == 0 && in.Cursor == "" && page.NextCursor == ""
 	e, err := in.examine(v, q, slices.Concat(b.related.mentions, in.typeIfEmpty(v, isEmpty)))
-	e.warning = cmp.Or(e.warning, hiddenWarning(b.related.hidden.AllHidden()))
+	e.warning = cmp.Or(e.warning, hiddenWarning(&b.related.hidden))
 
 	return WithExamination(page, e), err
 })

@@ -70,7 +70,7 @@ func (in *ListInput) examine(v *op.View, q *search.Query, further []search.Menti
 		return Examination{warning: "strict has not compared the query with contracts, because " + omitted}, nil
 	}
 
-	warning := cmp.Or(hiddenWarning(q.AllHidden()), q.SkippedTimes())
+	warning := cmp.Or(hiddenWarning(q), q.SkippedTimes())
 
 	return Examination{warning: warning}, nil
 }
@@ -91,15 +91,20 @@ func (in *ListInput) ExamineEmpty(v *op.View) (Examination, error) {
 	return in.examine(v, nil, in.typeIfEmpty(v, true))
 }
 
-// hiddenWarning returns the warning for the paths that a query has read through a mask; empty for none. It is not a
-// finding, since the rule on an offered object must not make a strict query fail.
-func hiddenWarning(paths []string) string {
-	if len(paths) == 0 {
-		return ""
+// hiddenWarning returns the warning for the content that a rule or a partner has hidden from a query; empty for none.
+// It is not a finding, since the rule on an offered object must not make a strict query fail.
+func hiddenWarning(q *search.Query) (warning string) {
+	if paths := q.AllHidden(); len(paths) > 0 {
+		warning = "a rule hides " + strings.Join(paths, ", ") + " from you in some objects, " +
+			"so the query treats these values as missing; ask a principal that reads all of them"
 	}
 
-	return "a rule hides " + strings.Join(paths, ", ") + " from you in some objects, " +
-		"so the query treats these values as missing; ask a principal that reads all of them"
+	if q.ReadsRedactedCopies() {
+		warning = joinWarnings(warning, "the partner has hidden fields of some copies, "+
+			"so the query treats these values as missing; origin.redacted marks these copies")
+	}
+
+	return warning
 }
 
 // firstMistake returns the warning for a query whose reply has no findings; empty without a mistake.

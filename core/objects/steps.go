@@ -79,6 +79,9 @@ func (s *stepReader) Value(step *search.Step, id search.ID) (_ search.Value, wor
 			}
 
 			s.count(targetReads{typ: typ.name, publicIn: s.v.PublicIn})
+			if typ.finder.ReadsRedactedCopies() {
+				s.q.NoteRedactedCopy()
+			}
 
 			return v, search.WorkPerFind
 		}
@@ -102,6 +105,10 @@ func (s *stepReader) Value(step *search.Step, id search.ID) (_ search.Value, wor
 	d, mask := document(t.v, t.Header)
 	if step.IsHiddenBy(mask) {
 		s.q.NoteHiddenStep(step)
+	}
+
+	if t.isRedactedImport() && step.Path.InData() {
+		s.q.NoteRedactedCopy()
 	}
 
 	v := d.ValueAt(typ.paths)

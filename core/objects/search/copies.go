@@ -11,8 +11,12 @@ import (
 // follows or compares IDs first qualifies each of them with the importer of its row: the principal of the connector,
 // which owns the copy. A qualified ID equals no text, so it reaches an object only through Copies.
 
-// ClassCopy is the flag of a copy in the first byte of its Class. The lower bits belong to the Gate.
-const ClassCopy byte = 1 << 7
+// The flags of a copy in the first byte of its Class. The lower bits belong to the Gate.
+const (
+	ClassCopy byte = 1 << 7
+	// ClassRedactedCopy adds that the partner has hidden some of its fields.
+	ClassRedactedCopy byte = 1 << 6
+)
 
 // Copies translates between the IDs of partners and those of their copies.
 type Copies interface {

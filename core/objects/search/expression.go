@@ -112,7 +112,7 @@ func (d *derivation) of(row *cells) Value {
 		return unknownCell
 	}
 
-	if len(d.steps) > 0 && d.route[0].InData() {
+	if len(d.steps) > 0 {
 		from = from.qualified(row.importer())
 	}
 

@@ -58,6 +58,10 @@ func (f *Finder) Find(id ID) (v Value, found bool) {
 		}
 
 		if how, _ := r.at.admit(n); how == Cached {
+			if r.at.isRedactedCopy(n) {
+				r.NoteRedactedCopy()
+			}
+
 			v = f.selected()
 			return v, v.tag() != tagCut
 		}
@@ -65,6 +69,9 @@ func (f *Finder) Find(id ID) (v Value, found bool) {
 
 	return nil, false
 }
+
+// ReadsRedactedCopies is Query.ReadsRedactedCopies for the objects that were found.
+func (f *Finder) ReadsRedactedCopies() bool { return f.run.ReadsRedactedCopies() }
 
 func (f *Finder) selected() Value {
 	f.values = f.values[:0]

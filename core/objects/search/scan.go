@@ -77,8 +77,13 @@ func (r *Run) ScanOnce(ids iter.Seq[ID], source int, gate Gate, read func(ID) *D
 
 // scanBlock adds the objects of a block, or its walk.
 func (r *Run) scanBlock(p *part, source int) {
-	if p.classFlags()&ClassCopy != 0 {
+	flags := p.classFlags()
+	if flags&ClassCopy != 0 {
 		r.planForCopies()
+	}
+
+	if flags&ClassRedactedCopy != 0 {
+		r.noteRedactedCopies(p, source)
 	}
 
 	plain := isPlain(p.block, r.at.gate, source)
