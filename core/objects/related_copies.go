@@ -1,6 +1,11 @@
 package objects
 
-import "github.com/weir-store/weir/core/urn"
+import (
+	"maps"
+	"slices"
+
+	"github.com/weir-store/weir/core/urn"
+)
 
 // originReferenceBytes is the size of an entry in OriginInfo.References.
 const originReferenceBytes = len(`"":"",`) + 2*len(urn.PrefixObject+"_"+"0123456789abcdef0123456789abcdef")
@@ -75,9 +80,10 @@ func (r *relations) noteFollowed(ref reference, target urn.ID) (fits bool) {
 func (r *relations) setOriginReferences(list []Object, included map[urn.ID]Object) {
 	for i := 0; i < len(list) && r.copies.followed != nil; i++ {
 		var references map[string]urn.ID
-		for origin, id := range r.copies.followed[list[i].ID] {
-			if _, ok := included[id]; ok {
-				setIn(&references, origin, id)
+		followed := r.copies.followed[list[i].ID]
+		for _, origin := range slices.Sorted(maps.Keys(followed)) {
+			if _, ok := included[followed[origin]]; ok {
+				setIn(&references, origin, followed[origin])
 			}
 		}
 

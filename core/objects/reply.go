@@ -211,21 +211,8 @@ func (o Object) AppendJSON(b []byte) []byte {
 		text(`,"environment_id":`, string(o.EnvironmentID))
 	}
 	if o.Origin != nil {
-		text(`,"origin":{"object_id":`, o.Origin.ObjectID)
-		b = strconv.AppendUint(append(b, `,"version":`...), o.Origin.Version, 10)
-		text(`,"connector_id":`, string(o.Origin.ConnectorID))
-		if o.Origin.Redacted {
-			b = append(b, `,"redacted":true`...)
-		}
-		if o.Origin.Outdated {
-			b = append(b, `,"outdated":true`...)
-		}
-
-		if o.Origin.References != nil {
-			references, _ := op.Marshal(*o.Origin.References) // it contains only texts
-			b = append(append(b, `,"references":`...), references...)
-		}
-		b = append(b, '}')
+		origin, _ := op.Marshal(o.Origin) // it contains only texts, numbers and booleans
+		b = append(append(b, `,"origin":`...), origin...)
 	}
 	if o.Accepted != nil {
 		b = strconv.AppendBool(append(b, `,"accepted":`...), *o.Accepted)

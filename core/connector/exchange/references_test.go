@@ -24,7 +24,7 @@ type ledger struct {
 	*side
 	t               *testing.T
 	local, original map[string]string
-	// next is the number of the next item from the partner, and version that of the last content.
+	// next is the number of the partner's next item, and version the last version that it has sent.
 	next, version uint64
 }
 
@@ -82,8 +82,8 @@ func (l *ledger) deliver(items ...item) {
 	l.t.Helper()
 
 	last := l.next + uint64(len(items)) - 1
-	got, want := receive(l.t, l.side, forge(l.Other, 1, l.next, items...)), fmt.Sprintf("1/%d-%d", l.next, last)
-	if got != want {
+	got := receive(l.t, l.side, forge(l.Other, 1, l.next, items...))
+	if want := fmt.Sprintf("1/%d-%d", l.next, last); got != want {
 		l.t.Fatalf("the receipt of a batch is %s, want %s", got, want)
 	}
 
@@ -115,7 +115,7 @@ func (l *ledger) run(name, at, input string, out any) {
 	}
 
 	if err != nil {
-		l.t.Fatalf("%s %s: %v", name, input, err)
+		l.t.Fatalf("%s with %s fails with %v, want success", name, input, err)
 	}
 }
 
@@ -311,7 +311,7 @@ func TestCopiesResolveOnlyWithinTheirConnector(t *testing.T) {
 		l.deliver(l.sent("ann", origin(1), "customer", ""), l.sent("bob", origin(2), "customer", ""))
 		l.deliver(l.sent("first", origin(11), "invoice", `,"customer":"#ann"`))
 
-		// The second partner uses an ID of the first one, and that of a local object.
+		// The second partner uses an ID of the first one, and a local object's ID.
 		l.connect()
 		l.deliver(l.sent("eve", origin(1), "customer", ""), l.sent("twin", l.local["own"], "customer", ""))
 		l.deliver(
@@ -341,7 +341,10 @@ func TestReferencesFollowLateAndWithdrawnCopies(t *testing.T) {
 
 			var invoices, customers, expanded, referrers string
 			if hasTarget {
-				invoices, customers, expanded, referrers = "first", "ann", "ann first>ann", "ann=1"
+				invoices = "first"
+				customers = "ann"
+				expanded = "ann first>ann"
+				referrers = "ann=1"
 			}
 
 			l.expectFilter(at, "invoice", "data.customer->data.name = 'ann'", invoices)

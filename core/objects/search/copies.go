@@ -18,7 +18,7 @@ const (
 	ClassRedactedCopy byte = 1 << 6
 )
 
-// Copies translates between the IDs of partners and those of their copies.
+// Copies translates between a partner's IDs and the local IDs of the copies.
 type Copies interface {
 	// CopyOf returns the copy that an importer has of an object of its partner, whether or not the caller reads it.
 	CopyOf(importer urn.ID, origin ID) (ID, bool)
@@ -34,7 +34,7 @@ const idValueSize = 1 + len(urn.PrefixObject+"_") + 2*len(ID{})
 // value returns the Value of an object's ID.
 func (id ID) value() Value { return append(Value{tagText}, urn.FromBytes(urn.PrefixObject, id)...) }
 
-// IsObjectID reports whether a text has the form of an object's ID. That of a partner need not be a valid UUID.
+// IsObjectID reports whether a text has the form of an object's ID. A partner's ID need not be a valid UUID.
 func IsObjectID(text string) bool { return append(Value{tagText}, text...).isObjectID() }
 
 func (v Value) isObjectID() bool {
