@@ -153,7 +153,6 @@ func objectCallbacks() objects.Wiring {
 		BeforeStore:     checks.BeforeStore,
 		AfterStore:      checks.AfterStore,
 		Deleted:         []func(*op.Tx, urn.ID){tenancy.Withdraw, unique.Release, exchange.WithdrawFile},
-		Purged:          exchange.NotePurge,
 		Moving:          []func(tx *op.Tx, h, was *objects.Header) error{unique.ReleaseMoved, flow.RevertMove},
 		HasReadPolicies: reads.HasPolicies,
 		ListsAreStrict:  reads.ListsAreStrict,
@@ -172,12 +171,15 @@ func objectCallbacks() objects.Wiring {
 		Inherits:        grants.Inherits,
 		ThroughWarning:  grants.ThroughWarning,
 		ExamineQuery:    guards.OfQuery,
-		SentBy:          connector.SentBy,
-		ImportOf:        exchange.ImportOf,
-		OrgOfKey:        connector.OrgOfKey,
 
 		CheckDestination: tenancy.CheckDestination,
-		IsRedactedImport: exchange.IsRedacted,
+		ConnectorWiring: objects.ConnectorWiring{
+			Purged:           exchange.NotePurge,
+			IsRedactedImport: exchange.IsRedacted,
+			SentBy:           connector.SentBy,
+			ImportOf:         exchange.ImportOf,
+			OrgOfKey:         connector.OrgOfKey,
+		},
 	}
 }
 

@@ -57,22 +57,27 @@ var Accept = op.NewCommand(Ops, op.Spec[AcceptInput, Connector]{
 	if p == nil || p.Identity == nil {
 		return Connector{}, notPrepared()
 	}
+
 	a, f := parseAgreement(tx, p.Agreement)
 	if f != nil {
 		return Connector{}, f
 	}
+
 	if c, ok := FindLink(tx, a.Link); ok && c.isAcceptance(tx, in.OrgID, p.Agreement) {
 		return reply(tx, c), nil
 	}
+
 	i, s, f := p.Identity.OpenIdentity()
 	if f != nil {
 		return Connector{}, f
 	}
+
 	c := &Row{OrgID: in.OrgID, Name: cmp.Or(in.Name, a.Inviter.Name), Role: Acceptor, AllowInternal: in.AllowInternal}
 	c.Checks = optional.Or(in.Checks, false)
 	if f := create(tx, c, p, a); f != nil {
 		return Connector{}, f
 	}
+
 	meet(tx, c, "connector_accept", a.Inviter.Name, i, s)
 	return reply(tx, c), nil
 })

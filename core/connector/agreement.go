@@ -71,7 +71,9 @@ func (c *Row) agreementOf(v state.View, text string, parsed *wire.Agreement, aut
 func (c *Row) keep(tx *op.Tx, a *Agreement) {
 	current, agreed := c.Agreement(tx, c.InForce)
 	next := !agreed || a.Version > current.Version
-	was, sent := c.InForce, c.Terms(tx)
+	was := c.InForce
+	sent := c.Terms(tx)
+
 	switch {
 	case a.Local == 0 && next:
 		c.Offered = a.Digest
@@ -91,6 +93,7 @@ func (c *Row) keep(tx *op.Tx, a *Agreement) {
 			a.LocalRestriction, a.RemoteRestriction = current.LocalRestriction, current.RemoteRestriction
 		}
 	}
+
 	agreements.Put(tx.Tx, a)
 	if c.InForce != was {
 		compareTerms(tx, c, sent)
@@ -216,7 +219,7 @@ func (c *Row) Terms(v state.View) Terms {
 	return c.oriented(t)
 }
 
-// ExpectedTerms is Terms, but returns those of the first agreement while that waits for approvals.
+// ExpectedTerms returns the terms in force, or the terms of a first agreement that is not yet approved.
 func (c *Row) ExpectedTerms(v state.View) Terms {
 	if a, known := c.Agreement(v, c.awaited()); known && c.InForce == "" {
 		return c.oriented(a.Terms)
@@ -225,8 +228,8 @@ func (c *Row) ExpectedTerms(v state.View) Terms {
 	return c.Terms(v)
 }
 
-// EverSent reports whether an agreement with both approvals has let this side send a type, and its files if withFiles is
-// set.
+// EverSent reports whether an agreement with both approvals has let this side send a type, and its files if withFiles
+// is set.
 func (c *Row) EverSent(v state.View, typ string, withFiles bool) bool {
 	for a := range agreements.Under(v, c.ID) {
 		state.Charge(v, state.RecordWork)

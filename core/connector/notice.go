@@ -165,9 +165,11 @@ func handle(tx *op.Tx, c *Row, s *wire.Verified) error {
 	if f != nil {
 		return f
 	}
+
 	if c.End.Purged.Remote && s.Action != wire.ActionIdentity {
 		return nil // the purge is the last statement of a connector
 	}
+
 	switch body := body.(type) {
 	case nil:
 		return nil
@@ -184,6 +186,7 @@ func handle(tx *op.Tx, c *Row, s *wire.Verified) error {
 		handleTransition(tx, c, wire.ActionRevoke, wire.ReasonPolicy) // a restore can have lost the revocation before it
 		c.End.Purged.Remote = true
 	}
+
 	saveStatement(tx, c, actionNotice, s, fault.Member{Name: "kind", Value: strings.TrimPrefix(s.Action, "connector_")})
 	return nil
 }

@@ -129,7 +129,8 @@ func (c *Row) due() state.Time {
 
 // Wiring contains the callbacks of this package; see state.Wiring.
 type Wiring struct {
-	// DestroyImports destroys the next keys and files of the imports of an ended connector, and reports whether none is left.
+	// DestroyImports destroys the next keys and files of the imports of an ended connector, and reports whether none
+	// is left.
 	DestroyImports func(tx *op.Tx, c *Row) bool
 }
 

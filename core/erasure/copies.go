@@ -55,8 +55,8 @@ func (e *Row) mayHaveCopies(v state.View) (found bool) {
 	return found
 }
 
-// hasUnnotedCopies reports whether an object of the subject was purged earlier, and may have a copy that the erasure does
-// not know of.
+// hasUnnotedCopies reports whether an object of the subject was purged earlier, and may have a copy that the erasure
+// does not know of.
 func hasUnnotedCopies(s *personal.Subject, erasure urn.ID, h *objects.Header) bool {
 	return h.ErasedAt != 0 && !h.IsFile() && feature.PartnerRecords.Enabled(s.View) && belongs(s, h) &&
 		exchange.MayBeAtPartner(s.View, h, erasure)

@@ -136,11 +136,13 @@ func (s *Scan) objects(subject *personal.Subject, erasure urn.ID) (found []urn.I
 	if s.heldHomes == nil {
 		s.heldHomes = map[urn.ID]bool{}
 	}
+
 	holds, read := lifecycle.LoadHolds(subject.View), 0
 	for h := range objects.HeadersAfter(subject.View, s.object) {
 		if h.HomeID != "" && h.ErasedAt == 0 && holds.Protect(h) && subject.HasScope(h.HomeID) {
 			s.heldHomes[h.HomeID] = true
 		}
+
 		switch {
 		case erasure != "" && hasUnnotedCopies(subject, erasure, h):
 			found = append(found, h.ID)
@@ -150,12 +152,14 @@ func (s *Scan) objects(subject *personal.Subject, erasure urn.ID) (found []urn.I
 		default:
 			found = append(found, h.ID)
 		}
+
 		read++
 		if read == scanRows || len(found) == stepObjects {
 			s.object = h.ID
 			return found
 		}
 	}
+
 	s.object = ""
 	return found
 }
@@ -208,6 +212,7 @@ func (in *CreateInput) preview(v *op.View, limit int) {
 	id := in.SubjectID
 	var p Preview
 	var s Scan
+
 	for n := 0; n == 0 || s.object != "" && !p.Incomplete; n += scanRows {
 		subject := subjectOf(v.Now, v.Time, v.Sealer, id)
 		found := s.objects(subject, "")
@@ -217,9 +222,11 @@ func (in *CreateInput) preview(v *op.View, limit int) {
 		}
 		p.Held, p.Incomplete = s.held, s.object != "" && n >= limit+int(p.Counts.Objects)*scanRows/stepObjects
 	}
+
 	if held := privateScopesOf(v.Now, v.Time, id).countHeld(s.heldHomes); held > 0 {
 		in.HeldScopes = &held
 	}
+
 	tables := len(personal.Tables(v))
 	limit += scanRows * tables
 	for ; s.table < tables && limit > 0; limit -= scanRows {
@@ -228,6 +235,7 @@ func (in *CreateInput) preview(v *op.View, limit int) {
 		p.Counts.Records += uint64(len(step.Rows))
 		limit += len(step.Rows) * scanRows / stepRows
 	}
+
 	p.Incomplete = p.Incomplete || s.table < tables
 	in.Preview = &p
 }

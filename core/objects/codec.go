@@ -228,6 +228,8 @@ func (x *Version) DecodeRow(b []byte) bool {
 			x.Copies = r.Uint()
 		case 18:
 			x.OriginRedacted = r.True()
+		case 19:
+			x.Outdated = r.True()
 		default:
 			r.Fail()
 		}

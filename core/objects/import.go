@@ -82,7 +82,7 @@ func PutImport(tx *op.Tx, in Import) (*Header, *fault.Fault) {
 
 	since := state.OrZero(h.Origin, h.IsImport()).Since
 	if in.Key != nil {
-		replaced, f := in.Key.store(tx, h.ID, in.Restarts)
+		replaced, f := in.Key.assign(tx, h.ID, in.Restarts)
 		if f != nil {
 			return nil, f
 		}

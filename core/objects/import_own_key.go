@@ -30,8 +30,8 @@ func HasOwnKey(v state.View, id urn.ID) bool {
 	return ok && wrapped.IsInUse(v)
 }
 
-// KeyOfImport returns the key for the next content of an import of an organization. It draws one if the import has none,
-// or if id is empty.
+// KeyOfImport returns the key for the next content of an import of an organization. It draws one if the import has
+// none, or if id is empty.
 func KeyOfImport(v *op.View, id, org urn.ID) (*ContentKey, *ImportKey, error) {
 	if wrapped, ok := WrappedKey(v.Now, string(id)); ok && wrapped.IsInUse(v.Now) {
 		k, err := unwrapKey(v, wrapped)
@@ -44,9 +44,9 @@ func KeyOfImport(v *op.View, id, org urn.ID) (*ContentKey, *ImportKey, error) {
 	return k, &ImportKey{Envelope: keys.Envelope{Wrapped: s.Key, New: s.DataKey}, IsNew: true}, err
 }
 
-// store makes k the key of an import, and reports whether it has replaced another one. It replaces a key that can be
+// assign makes k the key of an import, and reports whether it has replaced another one. It replaces a key that can be
 // opened only if mayReplace is set. The fault is keys.Outdated.
-func (k *ImportKey) store(tx *op.Tx, id urn.ID, mayReplace bool) (replaced bool, _ *fault.Fault) {
+func (k *ImportKey) assign(tx *op.Tx, id urn.ID, mayReplace bool) (replaced bool, _ *fault.Fault) {
 	stored, exists := WrappedKey(tx, string(id))
 	if exists && stored == k.Envelope.Wrapped {
 		return false, nil
@@ -141,7 +141,7 @@ func (in *SealedImport) replace(tx *op.Tx) bool {
 		return false
 	}
 
-	if _, f := in.Key.store(tx, in.ID, false); f != nil {
+	if _, f := in.Key.assign(tx, in.ID, false); f != nil {
 		return false
 	}
 

@@ -98,12 +98,14 @@ func (x *Version) Output(v *op.View, to Recipient) (out Output) {
 	if !to.Authorized && !MayRead(v, x.ObjectID) {
 		return Output{Err: op.NotFound()}
 	}
+
 	tx, inCommand := v.Now.(*op.Tx)
 	if inCommand && !to.Verbatim && (x.Sealed() || tx.Concealed) && x.Origin != OriginImport {
 		out.Mask = v.Mask(x.ObjectID)
 		out.Data = hide(x.reference(), out.Mask)
 		return out
 	}
+
 	data, salt, err := x.OpenUnmasked(v)
 	if err != nil {
 		if !to.lastAttempt {
@@ -111,18 +113,22 @@ func (x *Version) Output(v *op.View, to Recipient) (out Output) {
 		}
 		return Output{Err: err}
 	}
+
 	if !to.Verbatim && x.Origin == OriginImport && bytes.ContainsAny(data, "\r\n") { // streams and exports have one item per line
 		var f *fault.Fault
 		if data, f = canon.Canonical(data); f != nil {
 			return Output{Err: f}
 		}
 	}
+
 	if to.Masks != nil {
 		return Output{Data: hide(data, to.Masks...), Salt: salt, IsPartial: x.isPartial(v.Now)}
 	}
+
 	mask := v.Mask(x.ObjectID)
 	if mask != nil {
 		RedactWork.Charge(v.Now, x.Size)
 	}
+
 	return Output{Data: v.Redact(mask, data), Mask: mask, Salt: salt, IsPartial: x.isPartial(v.Now)}
 }

@@ -89,8 +89,8 @@ var Rewrite = op.NewCommand(Contents, op.Spec[RewriteInput, op.Nothing]{
 	return none, nil
 })
 
-// rewriteImports moves versions to their own keys, or destroys the shared one. No command adds a version under that, so a
-// search by the leader that has found none stays valid.
+// rewriteImports moves versions to their own keys, or destroys the shared one. No command adds a version under that,
+// so a search by the leader that has found none stays valid.
 func (in *RewriteInput) rewriteImports(tx *op.Tx) {
 	var done int64
 	for i := range in.Imports {

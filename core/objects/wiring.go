@@ -16,10 +16,6 @@ type Wiring struct {
 	BeforeSeal, BeforeStore, AfterStore []Check
 	// Deleted is called when an object or a file is deleted, except for an import.
 	Deleted []func(tx *op.Tx, object urn.ID)
-	// Purged is called when an object or a file is purged, from feature.PartnerRecords.
-	Purged func(tx *op.Tx, h *Header)
-	// IsRedactedImport reports whether the partner has hidden a part of the newest version of an import.
-	IsRedactedImport func(v state.View, h *Header) bool
 	// Moving is called before a rollback returns a promoted object to its home, or promotes it again. was is the header that it
 	// restores. An error refuses the rollback.
 	Moving []func(tx *op.Tx, h, was *Header) error
@@ -58,6 +54,15 @@ type Wiring struct {
 	ThroughWarning func(v state.View, typ string) string
 	// ExamineQuery compares the paths of a list with the contracts. omitted is the reason if it leaves some out.
 	ExamineQuery func(v *op.View, in *ListInput, mentions []search.Mention) (_ []op.GuardFinding, omitted string)
+	ConnectorWiring
+}
+
+// ConnectorWiring contains the callbacks for the objects that connectors send and receive.
+type ConnectorWiring struct {
+	// Purged is called when an object or a file is purged, from feature.PartnerRecords.
+	Purged func(tx *op.Tx, h *Header)
+	// IsRedactedImport reports whether the partner has hidden a part of the newest version of an import.
+	IsRedactedImport func(v state.View, h *Header) bool
 	// SentBy reports whether the caller has the level write on an object or a file that a connector sends. known has
 	// the sending connectors that the caller can see.
 	SentBy func(v *op.View, h *Header) (sent bool, known []urn.ID)

@@ -46,7 +46,10 @@ type Client struct {
 // control never waits for data, and a connection that does not answer is closed with its call.
 func NewClient(c outbound.Config, p Peer) *Client {
 	d := p.Destination()
-	d.TLS, d.HTTP1, d.MaxAnswer, d.IdlePerHost = clientTLS(p), true, MaxBody+1, 4
+	d.TLS = clientTLS(p)
+	d.HTTP1 = true
+	d.MaxAnswer = MaxBody + 1
+	d.IdlePerHost = 4
 	c.Timeout, c.Tracer = Timeout, nil
 	return &Client{peer: p, http: outbound.New(c, d)}
 }

@@ -206,7 +206,8 @@ func (s *Server) answer(w http.ResponseWriter, r *http.Request, name string) (bo
 	case name == wire.CallData || name == wire.CallCompare:
 		lane, limit = &a.bulk, q.bulk
 	case name == wire.CallChunk:
-		lane, limit = &a.files, q.files
+		lane = &a.files
+		limit = q.files
 	}
 
 	if connectors == 0 || l.connectors == 0 {

@@ -18,8 +18,8 @@ import (
 // turnBytes is the number of bytes after which a large file lets the next one go.
 const turnBytes = 64 << 20
 
-// fileLane sends the bytes that the partner has asked for, one chunk at a time. When the partner has all bytes of a file,
-// or takes none, the data lane repeats its item.
+// fileLane sends the bytes that the partner has asked for, one chunk at a time. When the partner has all bytes of a
+// file, or takes none, the data lane repeats its item.
 type fileLane struct {
 	*link
 	current *outgoingFile
@@ -147,7 +147,8 @@ func (f *fileLane) send(ctx context.Context, c *call) error {
 	}
 
 	o.offset = answer.Offset
-	if o.sent += int64(len(data)); o.sent >= turnBytes && c.flow.Out.Files > 1 {
+	o.sent += int64(len(data))
+	if o.sent >= turnBytes && c.flow.Out.Files > 1 {
 		f.current = nil
 	}
 

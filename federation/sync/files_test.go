@@ -36,7 +36,8 @@ func (s *sending) wantFiles(origin urn.ID, want map[string]string) {
 	s.t.Helper()
 	s.settle()
 
-	b, got := s.Other, map[string]string{}
+	b := s.Other
+	got := map[string]string{}
 	copied := b.Imports()[origin].ID
 	for in, more := (blob.ListInput{ID: copied}), true; more; {
 		page := testkit.Must(b, blob.List.Call, in)
@@ -116,7 +117,8 @@ func TestFilesTravelWithTheirObject(t *testing.T) {
 	t.Parallel()
 
 	inBothModes(t, withFiles, func(t *testing.T, s *sending) {
-		id, scan := s.Share("patient", `{}`), large(3)
+		id := s.Share("patient", `{}`)
+		scan := large(3)
 		file := s.put(id, "scan.dcm", scan)
 		s.put(id, "empty", "")
 		s.wantFiles(id, map[string]string{"scan.dcm": scan, "empty": ""})
@@ -171,7 +173,8 @@ func TestTheTermFilesComesAndGoes(t *testing.T) {
 	t.Parallel()
 
 	inBothModes(t, connector.Extras{}, func(t *testing.T, s *sending) {
-		id, want := s.Share("patient", `{}`), map[string]string{}
+		id := s.Share("patient", `{}`)
+		want := map[string]string{}
 		for i := range 300 {
 			want[fmt.Sprint(i)] = fmt.Sprint("content ", i)
 			s.put(id, fmt.Sprint(i), want[fmt.Sprint(i)])
@@ -201,7 +204,8 @@ func TestTransferResumesUnderANewLeader(t *testing.T) {
 	t.Parallel()
 
 	inBothModes(t, withFiles, func(t *testing.T, s *sending) {
-		id, scan := s.Share("patient", `{}`), large(4)
+		id := s.Share("patient", `{}`)
+		scan := large(4)
 		s.put(id, "scan", scan)
 		s.untilBytes()
 		s.stepFiles()
@@ -281,7 +285,8 @@ func TestFilesStayWithinTheQuota(t *testing.T) {
 		b.Store.Call(b.Store.Admin(), "plan.set", doc{"name": "small", "currency": "EUR", "limits": limits})
 		b.Store.Call(b.Store.Admin(), "subscription.set", doc{"id": b.OrgID, "plan": "small"})
 
-		id, ten := s.Share("patient", `{}`), strings.Repeat("x", 10)
+		id := s.Share("patient", `{}`)
+		ten := strings.Repeat("x", 10)
 		files := []urn.ID{s.put(id, "a", ten), s.put(id, "b", ten), s.put(id, "c", ten)}
 		s.wantFiles(id, map[string]string{"a": ten, "b": ten})
 		s.wantOutcome(files[2], "rejected quota-exceeded")
@@ -308,7 +313,8 @@ func TestRedactionOfFiles(t *testing.T) {
 		s.wantFiles(id, map[string]string{"scan": "bytes"})
 
 		file := testkit.Must(s.Other, blob.List.Call, blob.ListInput{ID: s.Other.Imports()[id].ID}).Items[0]
-		if versions := history(s.Other, file.ID); strings.Contains(versions, "planted") || !slices.Contains(file.Redacted, "*") {
+		versions := history(s.Other, file.ID)
+		if strings.Contains(versions, "planted") || !slices.Contains(file.Redacted, "*") {
 			t.Errorf("the file has the versions %s and the mark %q", versions, file.Redacted)
 		}
 	})

@@ -153,6 +153,7 @@ func (h *heartbeats) ask(ctx context.Context, l *link, b *beat) (*connector.Rene
 	var answer wire.HeartbeatAnswer
 	var lease uint64
 	var unannounced bool
+
 	r := &connector.Renewal{ID: l.id, AskedAt: timeOf(h.config.Store.Now())}
 	c, err := l.open(ctx, func(v *op.View, c *call) error {
 		line, err := h.config.Keys.Cosign(v, c.Row, &c.flow.Log, r.AskedAt)
@@ -166,6 +167,7 @@ func (h *heartbeats) ask(ctx context.Context, l *link, b *beat) (*connector.Rene
 	if err == nil && c.State != connector.Active {
 		return nil, 0
 	}
+
 	if err == nil {
 		err = c.client.Call(ctx, wire.CallHeartbeat, request, &answer)
 	}
@@ -177,24 +179,29 @@ func (h *heartbeats) ask(ctx context.Context, l *link, b *beat) (*connector.Rene
 		pause, _ := l.react(ctx, laneHeartbeat, c, &b.backoff, err)
 		return nil, max(pause, firstPause)
 	}
+
 	b.backoff = backoff{}
 	if l.record(laneHeartbeat, nil) {
 		l.kicks[laneControl].send()
 		l.kicks[laneData].send()
 		l.kicks[laneFiles].send()
 	}
+
 	if head.Size > c.flow.Log.Size {
 		r.Checkpoint, r.Growth = head.Note, answer.Growth
 	}
+
 	// A partner that does not know of a restore counts withdrawals as confirmed that the backup lacks.
 	if answer.State == connector.Active && !unannounced {
 		r.Seconds = min(answer.LeaseSeconds, lease)
 	}
+
 	// Without a lease that lasts beyond the next round, the partner is asked again soon, and then less and less often.
 	if 3*r.Seconds < 2*lease {
 		b.short++
 		return r, firstPause / 4 << min(b.short, 12)
 	}
+
 	b.short = 0
 	return r, 0
 }

@@ -201,6 +201,7 @@ func (l *link) react(ctx context.Context, lane int, c *call, b *backoff, err err
 	if mismatch {
 		l.seen.Store(p.Seen)
 	}
+
 	if mismatch || fault.Is(err, fault.GrowthMismatch) || fault.Is(err, fault.VersionConflict) {
 		b.mismatches++
 		switch {
@@ -210,6 +211,7 @@ func (l *link) react(ctx context.Context, lane int, c *call, b *backoff, err err
 			return rand.N(shortPause), true
 		}
 	}
+
 	l.record(lane, err)
 	problem, stops := stopping(c, err)
 	switch {
@@ -221,6 +223,7 @@ func (l *link) react(ctx context.Context, lane int, c *call, b *backoff, err err
 			return 0, false
 		}
 	}
+
 	return b.pause(c, timeOf(l.config.Store.Now()), err), true
 }
 

@@ -13,8 +13,8 @@ import (
 // longestPurgePause is the longest time between two rounds through the unconfirmed purges.
 const longestPurgePause = 10 * time.Minute
 
-// purgeRounds repeats the purges that a partner has not confirmed: it had no support for them, or still had a shared key,
-// or an epoch has ended before the receipt.
+// purgeRounds repeats the purges that a partner has not confirmed: it had no support for them, or still had a shared
+// key, or an epoch has ended before the receipt.
 type purgeRounds struct {
 	// after is the position in the current round.
 	after urn.ID

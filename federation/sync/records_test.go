@@ -20,8 +20,8 @@ import (
 
 type doc = map[string]any
 
-// inBothModes runs a test with a receiver that seals content, and with one that does not. The sender seals, so that it can
-// purge.
+// inBothModes runs a test with a receiver that seals content, and with one that does not. The sender seals, so that it
+// can purge.
 func inBothModes(t *testing.T, terms connector.Extras, test func(t *testing.T, s *sending)) {
 	t.Helper()
 
@@ -127,7 +127,8 @@ func (s *sending) hide(path string) {
 		"name": path, "rule_type": "redaction", "effect": "deny",
 		"conditions": doc{"redactions": doc{path: doc{"strategy": "omit"}}},
 	})
-	testkit.Call(s.t, admin, op.Call{Op: "rule.bind"}, doc{"id": rule["id"], "target_type": "connector", "target_id": s.ID})
+	binding := doc{"id": rule["id"], "target_type": "connector", "target_id": s.ID}
+	testkit.Call(s.t, admin, op.Call{Op: "rule.bind"}, binding)
 }
 
 // history returns the data of each version of a copy, with a dash for one that cannot be read.
@@ -175,9 +176,11 @@ func TestWithdrawnVersionsStayUnreadable(t *testing.T) {
 	t.Parallel()
 
 	inBothModes(t, connector.Extras{}, func(t *testing.T, s *sending) {
-		id, other := s.Share("patient", `{"n":"wrong"}`), s.Share("patient", `{"n":"other"}`)
+		id := s.Share("patient", `{"n":"wrong"}`)
+		other := s.Share("patient", `{"n":"other"}`)
 		s.settle()
-		copied, revision := s.Other.Imports()[id].ID, s.Other.Store.Published()
+		copied := s.Other.Imports()[id].ID
+		revision := s.Other.Store.Published()
 
 		s.unshare(id)
 		s.settle()
@@ -210,7 +213,8 @@ func TestPurgeReachesThePartner(t *testing.T) {
 	t.Parallel()
 
 	inBothModes(t, connector.Extras{}, func(t *testing.T, s *sending) {
-		live, former := s.Share("patient", `{"n":1}`), s.Share("patient", `{"n":2}`)
+		live := s.Share("patient", `{"n":1}`)
+		former := s.Share("patient", `{"n":2}`)
 		neverSent := s.Share("note", `{"n":3}`)
 		s.settle()
 		copies := s.Other.Imports()
@@ -248,7 +252,8 @@ func TestReceiverPurgesACopy(t *testing.T) {
 	inBothModes(t, connector.Extras{}, func(t *testing.T, s *sending) {
 		id := s.Share("patient", `{"n":1}`)
 		s.settle()
-		b, copied := s.Other, s.Other.Imports()[id].ID
+		b := s.Other
+		copied := s.Other.Imports()[id].ID
 
 		b.Store.Call(b.Store.Admin(), "hold.place", doc{"name": "case", "target_id": copied})
 		testkit.Refused(t, "legal-hold", b.Owner, "object.purge", doc{"id": copied})
@@ -323,7 +328,8 @@ func TestChecksOfTheReceiver(t *testing.T) {
 		setSchema("integer")
 		setChecks(true)
 
-		id, secretName := s.Share("patient", `{"n":1}`), s.Share("patient", `{"map":{"penicillin":1}}`)
+		id := s.Share("patient", `{"n":1}`)
+		secretName := s.Share("patient", `{"map":{"penicillin":1}}`)
 		s.settle()
 		s.wantOutcome(secretName, "rejected contract-violation /data/map")
 

@@ -23,16 +23,19 @@ func (d *dataLane) findWithdrawals(ctx context.Context, c *call) (running bool, 
 	if out.Withdrawal == nil || !out.Withdrawal.Skipped || d.sweep != nil && d.sweep.round != out.Round {
 		d.sweep = nil
 	}
+
 	if d.sweep == nil {
 		if out.Withdrawal == nil || !out.Withdrawal.Skipped || time.Now().Before(d.nextSweep) || !c.reportsWithdrawals {
 			return false, nil
 		}
 		d.sweep = &sweep{newComparison(out.Round, ""), exchange.Sweep{Revision: out.Withdrawal.Revision, At: c.at}, time.Now()}
 	}
+
 	s := d.sweep
 	if s.done || len(s.differences) > 0 {
 		return true, nil
 	}
+
 	err = s.advance(d.asker(ctx, c), func(below, above string) (exchange.Part, error) {
 		if s.intervals[0].Count == 0 {
 			return exchange.Part{}, nil // the partner has nothing to withdraw
@@ -42,6 +45,7 @@ func (d *dataLane) findWithdrawals(ctx context.Context, c *call) (running bool, 
 	if err != nil || len(s.differences) == 0 {
 		return true, err
 	}
+
 	err = d.config.Store.Leading(ctx, func(v *op.View) error {
 		selection := exchange.Select(v, c.Row)
 		s.differences = slices.DeleteFunc(s.differences, func(id string) bool { return selection.Allows(urn.ID(id)) })
@@ -50,6 +54,7 @@ func (d *dataLane) findWithdrawals(ctx context.Context, c *call) (running bool, 
 	if err != nil {
 		d.sweep = nil
 	}
+
 	return true, err
 }
 

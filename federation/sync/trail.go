@@ -143,7 +143,9 @@ func (p *pass) look(sequence uint64, entry []byte) {
 	case contract.Entity:
 		p.followRenames(sequence, entry, target)
 		if action != "read" { // the partner sends the versions again that a schema has rejected
-			p.compare(sequence, entry, func(c *connector.Row) bool { return c.Checks && connector.FlowOf(p.view, c.ID).In.Denied })
+			p.compare(sequence, entry, func(c *connector.Row) bool {
+				return c.Checks && connector.FlowOf(p.view, c.ID).In.Denied
+			})
 		}
 	case secrets.Entity:
 		if action == leak.ActionDismiss { // the object may have been held back
@@ -188,8 +190,8 @@ func (p *pass) lookAtObject(sequence uint64, entry []byte, action string, target
 	}
 }
 
-// addFiles adds the files of the objects that a receipt reports as new, and wakes the lane of the files. The position of
-// the connector passes the entry only with these files, so a new leader finds them again.
+// addFiles adds the files of the objects that a receipt reports as new, and wakes the lane of the files. The position
+// of the connector passes the entry only with these files, so a new leader finds them again.
 func (p *pass) addFiles(id urn.ID, sequence uint64, entry []byte) {
 	l := p.links[id]
 	if l == nil {
@@ -251,7 +253,8 @@ func (p *pass) notice(action string, target urn.ID) {
 	}
 }
 
-// addShared adds an object or a file to the connectors that have a share of the object granting. It ignores ended shares.
+// addShared adds an object or a file to the connectors that have a share of the object granting. It ignores ended
+// shares.
 // Each change of such an object would be another withdrawal, ahead of the backlog.
 func (p *pass) addShared(object, granting urn.ID, sequence uint64, entry []byte) {
 	for scope := range tenancy.SharedInto(p.view, granting) {

@@ -79,7 +79,9 @@ func TestCopiesOfAnEarlierLevelGetTheirOwnKeys(t *testing.T) {
 	s := toOldPartner(t)
 	b := s.Other
 	s.hide("allergy")
-	again, kept, purged := s.Share("patient", `{"n":"wrong"}`), s.Share("patient", `{"n":1}`), s.Share("patient", `{}`)
+	again := s.Share("patient", `{"n":"wrong"}`)
+	kept := s.Share("patient", `{"n":1}`)
+	purged := s.Share("patient", `{}`)
 	s.settle()
 
 	s.unshare(again)
@@ -126,7 +128,8 @@ func TestCopiesOfAnEarlierLevelGetTheirOwnKeys(t *testing.T) {
 func (s *sending) patient(id urn.ID) (object urn.ID, user op.Runner) {
 	s.t.Helper()
 
-	user, scope := connectors.Member(s.Side, id, tenancy.Editor), s.Row().OutgoingScopeID()
+	user := connectors.Member(s.Side, id, tenancy.Editor)
+	scope := s.Row().OutgoingScopeID()
 	do(s.t, s.Side, "scope.add_member", doc{"id": scope, "principal_id": id, "role": "editor"})
 	created := testkit.Call(s.t, user, op.Call{Op: "object.create"}, doc{"type": "patient", "data": doc{}})
 	testkit.Call(s.t, user, op.Call{Op: "scope.project"}, doc{"id": scope, "object_id": created["id"]})

@@ -65,7 +65,9 @@ func (l *lookup) objectColumns(in *objects.ListInput, s objectSummary) []string 
 	if in.Search != "" {
 		columns = append(columns, "match.path?", "match.snippet?!")
 	}
+
 	columns = append(columns, l.dataColumns(in, s)...)
+
 	var q search.Query
 	if in.Filter != "" {
 		_ = q.Where(in.Filter) // the store has accepted it
@@ -76,9 +78,11 @@ func (l *lookup) objectColumns(in *objects.ListInput, s objectSummary) []string 
 	for _, p := range q.Paths() {
 		columns = append(columns, p.String()+"!")
 	}
+
 	if len(s.types) > 1 && in.Fields == "" {
 		columns = append(columns, "data")
 	}
+
 	return append(columns, "accepted?", "version?", "updated_at?", "owner_id?")
 }
 

@@ -44,7 +44,9 @@ func CheckChunk(v *op.View, c *connector.Row, in *wire.ChunkRequest) (wire.Chunk
 		return closed, nil, err
 	}
 
-	answer, size, rest := wire.ChunkAnswer{Offset: t.Offset}, int64(len(in.Data)), t.Length-t.Offset
+	answer := wire.ChunkAnswer{Offset: t.Offset}
+	size := int64(len(in.Data))
+	rest := t.Length - t.Offset
 	switch {
 	case size == 0 || in.Offset != t.Offset:
 		return answer, nil, nil

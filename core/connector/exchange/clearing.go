@@ -89,7 +89,8 @@ func stepRoom(tx *op.Tx) func() bool {
 	}
 }
 
-// dropFile purges the copy of a withdrawn file, which frees its bytes. If the partner sends it again, it gets a new copy.
+// dropFile purges the copy of a withdrawn file, which frees its bytes. If the partner sends it again, it gets a new
+// copy.
 func dropFile(tx *op.Tx, id urn.ID) {
 	h, _ := objects.Find(tx, id)
 	if h.ErasedAt != 0 {

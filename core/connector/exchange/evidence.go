@@ -108,6 +108,7 @@ func (in *EvidenceInput) connector(v *op.View, h *objects.Header) (*connector.Ro
 	if h.IsImport() {
 		return connector.FindManaged(v, "read", h.ConnectorID())
 	}
+
 	var found []*connector.Row
 	for scope := range tenancy.SharedInto(v.Now, h.Granting(v.Now).ID) {
 		if c, ok := connector.Find(v, connector.OfOutgoing(scope)); ok {
@@ -116,12 +117,14 @@ func (in *EvidenceInput) connector(v *op.View, h *objects.Header) (*connector.Ro
 			}
 		}
 	}
+
 	switch len(found) {
 	case 0:
 		return nil, fault.New(fault.NotFound, "the object was not shared with a connector of an organization that you administer")
 	case 1:
 		return found[0], nil
 	}
+
 	return nil, fault.Invalid("/connector_id", "is required, because the object was shared with several connectors")
 }
 
@@ -132,10 +135,13 @@ func (in *EvidenceInput) find(v state.View, c *connector.Row, h *objects.Header,
 	if h.IsImport() {
 		direction, id, version = Received, h.Origin.ObjectID, x.OriginVersion
 	}
+
 	starts := []uint64{cmp.Or(in.Sequence, firstSince(v, c.ID, x.CreatedAt))}
-	if p, shared := tenancy.Projected(v, c.OutgoingScopeID(), h.Granting(v).ID); shared && p.ProjectedAt > x.CreatedAt && in.Sequence == 0 {
+	p, shared := tenancy.Projected(v, c.OutgoingScopeID(), h.Granting(v).ID)
+	if shared && p.ProjectedAt > x.CreatedAt && in.Sequence == 0 {
 		starts = slices.Insert(starts, 0, firstSince(v, c.ID, p.ProjectedAt))
 	}
+
 	for _, start := range starts {
 		var items uint64
 		for _, b := range state.Take(oldestFirst(v, c.ID, start), maxSearched) {
@@ -160,6 +166,7 @@ func (in *EvidenceInput) find(v state.View, c *connector.Row, h *objects.Header,
 			}
 		}
 	}
+
 	return nil, nil, false
 }
 

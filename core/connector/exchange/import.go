@@ -135,17 +135,21 @@ func Compare(v state.View, c *connector.Row, in *wire.CompareRequest) (wire.Comp
 	if in.Above != "" && !wire.IsObjectID(in.Above) || in.Upto != "" && !wire.IsObjectID(in.Upto) {
 		return wire.CompareAnswer{}, fault.New(fault.MalformedRequest, "above and upto must be object IDs")
 	}
+
 	r := state.Range{Prefix: state.Key(key.ConnectorImport, c.ID), Reverse: true}
 	if in.Upto != "" {
 		r.After = append(importKey(c.ID, urn.ID(in.Upto)), 0)
 	}
+
 	rows := imports.Open(v, r)
 	defer rows.Close()
 	more := func() bool { return rows.Next() && string(rows.Row().OriginID) > in.Above }
+
 	most := maxRows
 	if in.Items {
 		most *= maxIntervals // the interval may have grown since it was reported
 	}
+
 	answer, upto := wire.CompareAnswer{}, in.Upto
 	for remaining := more(); ; {
 		held := []wire.Held{}
@@ -157,9 +161,11 @@ func Compare(v state.View, c *connector.Row, in *wire.CompareRequest) (wire.Comp
 				held = append(held, wire.Held{ObjectID: string(i.OriginID), Version: i.Version, Commitment: hex.EncodeToString(i.Commitment[:])})
 			}
 		}
+
 		if in.Items {
 			return wire.CompareAnswer{Items: held}, nil
 		}
+
 		interval := wire.Interval{Above: in.Above, Upto: upto, Count: len(held), Digest: wire.HeldDigest(held)}
 		if remaining {
 			interval.Above = string(rows.Row().OriginID)
@@ -167,6 +173,7 @@ func Compare(v state.View, c *connector.Row, in *wire.CompareRequest) (wire.Comp
 		} else {
 			answer.Next = ""
 		}
+
 		answer.Intervals = append(answer.Intervals, interval)
 		if !remaining || len(answer.Intervals) == maxIntervals {
 			return answer, nil

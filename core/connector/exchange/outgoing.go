@@ -195,7 +195,8 @@ type Part struct {
 // Scan reads up to limit shares and files with IDs below and above the given ones; an empty bound does not limit. files
 // has the result of a FileSearch in ascending order.
 func (s *Selection) Scan(below, above string, limit int, files ...[16]byte) Part {
-	part, read := Part{Dropped: connector.Counts{}}, 0
+	part := Part{Dropped: connector.Counts{}}
+	read := 0
 
 	for id := range s.descending(urn.ID(below), files) {
 		if string(id) <= above {
@@ -210,7 +211,8 @@ func (s *Selection) Scan(below, above string, limit int, files ...[16]byte) Part
 			part.Dropped[reason]++
 		}
 
-		if read++; read == limit {
+		read++
+		if read == limit {
 			part.Last = string(id)
 			break
 		}

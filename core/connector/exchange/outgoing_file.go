@@ -60,8 +60,8 @@ func ActiveFiles(v state.View, parent urn.ID) iter.Seq[urn.ID] {
 	}
 }
 
-// NewCopies returns the objects that a partner has newly stored, and whose files it therefore lacks. sequence is an entry
-// with ActionAcknowledge.
+// NewCopies returns the objects that a partner has newly stored, and whose files it therefore lacks. sequence is an
+// entry with ActionAcknowledge.
 func NewCopies(v state.View, id urn.ID, sequence uint64) (found []urn.ID) {
 	body, ok := audit.BodyOf(v, sequence)
 	if !ok || !bytes.Contains(body.Text, []byte(`"`+wire.CodeNew+`"`)) {
@@ -111,7 +111,8 @@ func startAwaiting(tx *op.Tx, f *connector.Flow, file urn.ID, receipt uint64) {
 	endAwaiting(tx, f, file)
 	awaited.Insert(tx.Tx, &Awaited{ConnectorID: f.ID, FileID: file, Receipt: receipt})
 
-	if f.Out.Files++; f.Out.Files == 1 {
+	f.Out.Files++
+	if f.Out.Files == 1 {
 		f.Out.FilesSince = tx.Time()
 	}
 }

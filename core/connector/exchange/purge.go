@@ -120,8 +120,8 @@ func MayBeAtPartner(v state.View, h *objects.Header, erasure urn.ID) bool {
 	})
 }
 
-// HasUnconfirmedPurges reports whether a partner has confirmed neither the purge of one of the objects of an erasure, nor
-// that of its whole connector.
+// HasUnconfirmedPurges reports whether a purge of an erasure lacks the receipt of a partner. The purge of a whole
+// connector counts as a receipt.
 func HasUnconfirmedPurges(v state.View, erasure urn.ID) bool {
 	r := state.Range{Prefix: state.Key(erasureSpace, erasure)}
 

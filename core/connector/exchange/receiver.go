@@ -174,7 +174,8 @@ func (r *receiver) store(item *wire.Item, content *Sealed) (none wire.Exception,
 	}
 
 	if known && row.Withdrawn && isClearing(r.tx, row.ObjectID) {
-		return none, fault.New(fault.RateLimited, "the files of a withdrawn object are still being removed").With(MemberWait, uint64(1))
+		f := fault.New(fault.RateLimited, "the files of a withdrawn object are still being removed")
+		return none, f.With(MemberWait, uint64(1))
 	}
 
 	h, f := objects.PutImport(r.tx, *next)
@@ -202,7 +203,11 @@ func (r *receiver) newVersion(item *wire.Item, content *Sealed, typ string) (*ob
 	sealed, err := base64.StdEncoding.DecodeString(content.Data)
 	if err != nil || content.Code != "" {
 		r.flow.In.Denied = r.flow.In.Denied || r.connector.Checks
-		return nil, wire.Exception{Outcome: wire.Rejected, Code: wire.CodeContractViolation, Pointer: wire.Text(content.Pointer)}
+
+		e := rejected(wire.CodeContractViolation)
+		e.Pointer = wire.Text(content.Pointer)
+
+		return nil, e
 	}
 
 	c := r.connector
@@ -235,7 +240,8 @@ func (r *receiver) stored(item *wire.Item, action string, h *objects.Header) {
 
 	r.write(item, action, h, &Import{
 		ConnectorID: r.connector.ID, OriginID: urn.ID(item.ObjectID), ObjectID: h.ID, ParentID: h.ParentID,
-		Version: item.Version, Commitment: commitmentOf(item), Epoch: r.epoch, Redacted: item.Redacted, KeyRef: laterKey(r.connector),
+		Version: item.Version, Commitment: commitmentOf(item), Epoch: r.epoch, Redacted: item.Redacted,
+		KeyRef: laterKey(r.connector),
 	})
 }
 

@@ -89,13 +89,14 @@ func (r *receiver) refusal(next *objects.Import, file *SealedFile) string {
 	return ""
 }
 
-// fits reports whether an import can get a file of a size, in addition to bytes that its organization does not count yet.
+// fits reports whether an import can get a file of a size, in addition to bytes that its organization does not count
+// yet.
 func fits(v state.View, now state.Time, parent urn.ID, size, uncounted int64) bool {
 	return size <= system.LimitsOf(v).FileBytes && quota.CheckUpload(v, now, parent, size+uncounted) == nil
 }
 
-// attach stores a version of a file whose bytes the cluster had when the batch arrived. If an earlier item of the batch is
-// in the way, it asks for the bytes, which makes the partner repeat the item.
+// attach stores a version of a file whose bytes the cluster had when the batch arrived. If an earlier item of the
+// batch is in the way, it asks for the bytes, which makes the partner repeat the item.
 func (r *receiver) attach(item *wire.Item, next *objects.Import, file *SealedFile) (none wire.Exception, _ error) {
 	t, _ := blob.FindTransfer(r.tx, r.tx.Time(), next.OwnerID, next.OriginID)
 	hasTransfer := t != nil && t.ID == file.Verified && t.ParentID == next.ParentID

@@ -110,7 +110,8 @@ func (s *sealer) seal(item *wire.Item, contents []wire.Content, out *Sealed) err
 
 	p := plain{data: []byte(contents[at].Data), salt: salt}
 	out.Size = uint64(len(p.data))
-	if s.size += len(p.data); s.size > wire.MaxContent {
+	s.size += len(p.data)
+	if s.size > wire.MaxContent {
 		return fault.New(fault.PayloadTooLarge, "a batch has at most %d bytes of content", wire.MaxContent)
 	}
 

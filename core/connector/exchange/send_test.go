@@ -120,6 +120,8 @@ func TestForgedReceipts(t *testing.T) {
 func TestLargestBatches(t *testing.T) {
 	t.Parallel()
 	const maxRequest = 1 << 20
+	const maxEntry = 3 << 19 // the gateway accepts a third more
+
 	longest := func(filler string) string { return "a" + strings.Repeat(filler, wire.MaxName-2) + "z" }
 	for _, c := range []struct {
 		name, typ, filler string
@@ -145,7 +147,9 @@ func TestLargestBatches(t *testing.T) {
 				t.Errorf("%d objects make a request of %d bytes, %v", done.Changes, len(request), err)
 			}
 			sendBatch(t, a)
-			if size := len(b.Store.Entries[len(b.Store.Entries)-1]); size > maxRequest || b.Flow().In.Imports != uint64(done.Changes) {
+
+			size := len(b.Store.Entries[len(b.Store.Entries)-1])
+			if size > maxEntry || b.Flow().In.Imports != uint64(done.Changes) {
 				t.Errorf("a log entry of %d bytes makes %d imports", size, b.Flow().In.Imports)
 			}
 		})

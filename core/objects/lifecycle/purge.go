@@ -35,7 +35,8 @@ var Purge = op.NewCommand(objects.Ops, op.Spec[PurgeInput, op.Nothing]{
 	Summary: "Destroy the content of a deleted object permanently, with all its versions, files and drafts.",
 	Doc: "It also applies to an object of a discarded environment, and to a deleted file. Headers, commitments and audit entries stay. " +
 		"It requires sealed content, and a recent login if you use a session. Purging an object again changes nothing. " +
-		"The owners of an organization can purge a partner's copy in any cluster, without a deletion; it is then refused for good. " +
+		"The owners of an organization can purge a partner's copy in any cluster, without a deletion; " +
+		"it is then refused for good. " +
 		"Partners that have received the object are asked to purge it too.",
 	Route: "POST /v1/objects/{id}/purge",
 	Access: op.Or(op.On(op.Anyone(objects.ActionPurge).InHandler("the owner of a personal object", fault.NotFound, fault.PermissionDenied), purgeTarget),
@@ -138,18 +139,21 @@ func mayPurge(v *op.View, in PurgeInput) *op.Decision {
 		d.Visible = d.Visible && (d.Level == op.Own || !ok || !h.IsFile() || v.Decide("read", op.Read, op.Object(h.ID)).Visible)
 		return &d
 	}
+
 	var owner bool
 	if h.OrgID != "" {
 		owner = org.IsOwner(v.Now, h.OrgID, v.Caller.ID, v.Time)
 	} else {
 		owner = v.Decide("read", op.Own, op.Scope(h.HomeID)).Allowed && (!h.IsDraft() || v.Decide("read", op.Read, op.Object(h.OriginalID)).Allowed)
 	}
+
 	switch in, _ := tenancy.Find(v.Now, h.OrgID); {
 	case !owner || !v.InOrg(target):
 		return &op.Decision{Visible: v.Decide("delete", op.Admin, op.Object(h.ID)).Visible}
 	case in != nil && in.Frozen:
 		return &op.Decision{Visible: true, Frozen: true}
 	}
+
 	return &op.Decision{Allowed: true, Visible: true, Level: op.Own}
 }
 

@@ -238,7 +238,9 @@ func Exported(v *op.View, h *objects.Header, x *objects.Version) ExportedVersion
 			out = objects.Output{Err: f}
 		}
 	}
-	e.Data, e.Redacted, e.Erased = out.Data, out.Hidden(), out.Err != nil
+	e.Data = out.Data
+	e.Redacted = out.Hidden()
+	e.Erased = out.Err != nil
 	e.Outdated = x.Outdated
 
 	return e
