@@ -33,6 +33,9 @@ func (h *Header) EncodeRow() []byte {
 		if h.Origin.Since != 0 {
 			origin.Uint(4, h.Origin.Since)
 		}
+		if h.Origin.Outdated {
+			origin.True(5)
+		}
 
 		w.Encoded = origin.Encoded
 	}

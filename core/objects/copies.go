@@ -21,18 +21,20 @@ func (h *Header) importer() urn.ID {
 
 // ClassFlags returns the flags in search.Class that queries read themselves.
 func (h *Header) ClassFlags() byte {
-	switch {
-	case h.isRedactedImport():
-		return search.ClassCopy | search.ClassRedactedCopy
-	case h.IsImport():
-		return search.ClassCopy
+	if !h.IsImport() {
+		return 0
 	}
 
-	return 0
-}
+	flags := search.ClassCopy
+	if h.Origin.Redacted {
+		flags |= search.ClassRedactedCopy
+	}
+	if h.Origin.Outdated {
+		flags |= search.ClassOutdatedCopy
+	}
 
-// isRedactedImport reports whether the partner has hidden fields of the object.
-func (h *Header) isRedactedImport() bool { return h.IsImport() && h.Origin.Redacted }
+	return flags
+}
 
 // importOf returns the local ID for an ID in the data of a connector's import. It decides no access.
 func (f *targetFinder) importOf(connector, origin urn.ID) (urn.ID, bool) {

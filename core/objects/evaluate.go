@@ -353,9 +353,7 @@ func (q *query) read(id search.ID) *search.Document {
 
 	d, mask := document(q.v, h)
 	q.NoteMask(mask)
-	if h.isRedactedImport() {
-		q.NoteRedactedCopy()
-	}
+	q.NoteMarks(h.ClassFlags())
 
 	return d
 }

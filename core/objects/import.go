@@ -22,6 +22,8 @@ type Origin struct {
 	Redacted bool `cbor:"3,keyasint,omitempty"`
 	// Since is the first version that the import's own key opens. Earlier ones were withdrawn.
 	Since uint64 `cbor:"4,keyasint,omitempty"`
+	// Outdated is Version.Outdated of the newest version.
+	Outdated bool `cbor:"5,keyasint,omitempty"`
 }
 
 // OriginInfo is the representation of an Origin in responses.
@@ -155,6 +157,8 @@ func MarkOutdated(tx *op.Tx, id urn.ID) *Header {
 	x := current(tx, h)
 
 	c := changeOf(h, change.Connector, change.Update)
+	h.Origin = new(*h.Origin)
+	h.Origin.Outdated = true
 	c.version = &Version{
 		OriginVersion: x.OriginVersion, Outdated: true, Size: x.Size, Commitment: x.Commitment,
 		Body: Body{Alg: algSealed, Bytes: []byte{}, File: x.Body.File},

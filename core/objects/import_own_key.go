@@ -151,7 +151,8 @@ func (in *SealedImport) replace(tx *op.Tx) bool {
 
 	if h, _ := Find(tx, in.ID); x.OriginRedacted && !h.Origin.Redacted {
 		c := changeOf(h, change.Connector, change.Update)
-		h.Origin = &Origin{ObjectID: h.Origin.ObjectID, Version: h.Origin.Version, Redacted: true, Since: h.Origin.Since}
+		h.Origin = new(*h.Origin)
+		h.Origin.Redacted = true
 		mustCommit(tx, c)
 	}
 

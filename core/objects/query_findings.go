@@ -91,7 +91,7 @@ func (in *ListInput) ExamineEmpty(v *op.View) (Examination, error) {
 	return in.examine(v, nil, in.typeIfEmpty(v, true))
 }
 
-// hiddenWarning returns the warning for the content that a rule or a partner has hidden from a query; empty for none.
+// hiddenWarning returns the warning for the content that a query lacks because of a rule or a partner; empty for none.
 // It is not a finding, since the rule on an offered object must not make a strict query fail.
 func hiddenWarning(q *search.Query) (warning string) {
 	if paths := q.AllHidden(); len(paths) > 0 {
@@ -99,7 +99,12 @@ func hiddenWarning(q *search.Query) (warning string) {
 			"so the query treats these values as missing; ask a principal that reads all of them"
 	}
 
-	if q.ReadsRedactedCopies() {
+	if q.Marks()&search.ClassOutdatedCopy != 0 {
+		warning = joinWarnings(warning, "the partner has newer versions of some copies, "+
+			"so the query reads their earlier data; origin.outdated marks these copies")
+	}
+
+	if q.Marks()&search.ClassRedactedCopy != 0 {
 		warning = joinWarnings(warning, "the partner has hidden fields of some copies, "+
 			"so the query treats these values as missing; origin.redacted marks these copies")
 	}

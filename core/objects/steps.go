@@ -79,9 +79,7 @@ func (s *stepReader) Value(step *search.Step, id search.ID) (_ search.Value, wor
 			}
 
 			s.count(targetReads{typ: typ.name, publicIn: s.v.PublicIn})
-			if typ.finder.ReadsRedactedCopies() {
-				s.q.NoteRedactedCopy()
-			}
+			s.q.NoteMarks(typ.finder.Marks())
 
 			return v, search.WorkPerFind
 		}
@@ -107,8 +105,8 @@ func (s *stepReader) Value(step *search.Step, id search.ID) (_ search.Value, wor
 		s.q.NoteHiddenStep(step)
 	}
 
-	if t.isRedactedImport() && step.Path.InData() {
-		s.q.NoteRedactedCopy()
+	if step.Path.InData() {
+		s.q.NoteMarks(t.ClassFlags())
 	}
 
 	v := d.ValueAt(typ.paths)

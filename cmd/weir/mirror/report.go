@@ -131,6 +131,12 @@ func (r *report) warnOfNulled(t *table, nulled nulledValues) {
 			objects += fmt.Sprintf(" and %d more", count.rows-1)
 		}
 
+		if column == outdatedMark {
+			r.warn(t, "copy-outdated", "", "the partner has a newer version of "+objects,
+				"the column nulled marks all such rows with "+outdatedMark)
+			continue
+		}
+
 		r.warn(t, "value-refused", column,
 			fmt.Sprintf("the column %s cannot store a value of %s, which is NULL instead", quote(column), objects),
 			"the column nulled marks all such rows")

@@ -17,6 +17,9 @@ type row struct {
 	nulled []string
 }
 
+// outdatedMark is in row.nulled if the row lacks the newest data of a partner.
+const outdatedMark = "origin.outdated"
+
 func (r *row) id() string { return *r.values[idColumn] }
 
 // setNulled replaces the names, also in their column.
@@ -53,6 +56,10 @@ func (t *table) rowOf(o *objects.Object) *row {
 		if !whole && (value.Kind != canon.String || !isRedacted(o, c.Field)) {
 			nulled = append(nulled, c.Name)
 		}
+	}
+
+	if o.Origin != nil && o.Origin.Outdated {
+		nulled = append(nulled, outdatedMark)
 	}
 
 	r.setNulled(nulled)

@@ -74,3 +74,28 @@ func TestQueriesWarnOfRedactedCopies(t *testing.T) {
 		l.expectHiddenWarning(allergic, false)
 	})
 }
+
+func TestQueriesWarnOfOutdatedCopies(t *testing.T) {
+	withLedger(t, func(t *testing.T, l *ledger) {
+		expect := func(want bool) {
+			t.Helper()
+
+			var out struct{ Warning string }
+			l.run("object.count", "", `{"type":"customer","filter":"data.allergy = 'nuts'"}`, &out)
+			if strings.Contains(out.Warning, "origin.outdated") != want || strings.Contains(out.Warning, "origin.redacted") {
+				t.Errorf("the warning is %q, want one about outdated copies: %t", out.Warning, want)
+			}
+		}
+
+		l.deliver(l.sent("ann", origin(1), "customer", `,"allergy":"none"`))
+		expect(false)
+
+		absent := l.sent("ann", origin(1), "customer", "").with(func(i *item) { i.data = "" })
+		receive(t, l.side, forge(l.Other, 1, l.next, absent))
+		l.next++
+		expect(true)
+
+		l.deliver(l.sent("ann", origin(1), "customer", `,"allergy":"nuts"`))
+		expect(false)
+	})
+}

@@ -16,6 +16,11 @@ const (
 	ClassCopy byte = 1 << 7
 	// ClassRedactedCopy adds that the partner has hidden some of its fields.
 	ClassRedactedCopy byte = 1 << 6
+	// ClassOutdatedCopy adds that the partner has a newer version.
+	ClassOutdatedCopy byte = 1 << 5
+
+	// copyMarks are the flags that make the data of a copy differ from those of its original.
+	copyMarks = ClassRedactedCopy | ClassOutdatedCopy
 )
 
 // Copies translates between a partner's IDs and the local IDs of the copies.

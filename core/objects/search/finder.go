@@ -58,9 +58,7 @@ func (f *Finder) Find(id ID) (v Value, found bool) {
 		}
 
 		if how, _ := r.at.admit(n); how == Cached {
-			if r.at.isRedactedCopy(n) {
-				r.NoteRedactedCopy()
-			}
+			r.NoteMarks(r.at.class.at(n).tag())
 
 			v = f.selected()
 			return v, v.tag() != tagCut
@@ -70,8 +68,8 @@ func (f *Finder) Find(id ID) (v Value, found bool) {
 	return nil, false
 }
 
-// ReadsRedactedCopies is Query.ReadsRedactedCopies for the objects that were found.
-func (f *Finder) ReadsRedactedCopies() bool { return f.run.ReadsRedactedCopies() }
+// Marks is Query.Marks for the objects that were found.
+func (f *Finder) Marks() byte { return f.run.Marks() }
 
 func (f *Finder) selected() Value {
 	f.values = f.values[:0]

@@ -34,40 +34,46 @@ func (q *Query) NoteHiddenStep(step *Step) {
 
 // NoteHiddenIn records the hidden paths of a query of a type, whose result this one uses.
 func (q *Query) NoteHiddenIn(typ string, inner *Query) {
-	q.redactedCopies = q.redactedCopies || inner.redactedCopies
+	q.marks |= inner.marks
 
 	for _, path := range inner.AllHidden() {
 		q.hiddenInner = append(q.hiddenInner, typ+":"+path)
 	}
 }
 
-// NoteRedactedCopy records that the caller reads a copy in which the partner has hidden fields, and that this is one of
-// the objects of the query, or the target of a step into the data.
-func (q *Query) NoteRedactedCopy() { q.redactedCopies = q.redactedCopies || q.readsData() }
+// NoteMarks records the flags in the class of an object that the caller reads, and that is one of the objects of the
+// query, or the target of a step into the data.
+func (q *Query) NoteMarks(flags byte) {
+	if flags&copyMarks != 0 && q.readsData() {
+		q.marks |= flags & copyMarks
+	}
+}
 
-// ReadsRedactedCopies reports whether the result can depend on fields that a partner has hidden. Their paths are not
-// known, so all of the data count.
-func (q *Query) ReadsRedactedCopies() bool { return q.redactedCopies }
+// Marks returns ClassRedactedCopy and ClassOutdatedCopy if the result can depend on the data of such copies. The paths
+// that differ from the original are not known, so all of the data count.
+func (q *Query) Marks() byte { return q.marks }
 
 func (q *Query) readsData() bool { return q.searches || slices.ContainsFunc(q.paths, Path.InData) }
 
-// noteRedactedCopies looks for such a copy that the caller reads in a block, since an index skips exactly the rows that
-// lack a value.
-func (r *Run) noteRedactedCopies(p *part, source int) {
-	if r.redactedCopies || !r.readsData() {
+// noteMarkedCopies looks for such copies that the caller reads in a block with these marks, since an index skips
+// exactly the rows that lack a value.
+func (r *Run) noteMarkedCopies(p *part, source int, marks byte) {
+	if marks&^r.marks == 0 || !r.readsData() {
 		return
 	}
 
 	r.enter(p, source, false)
-	for n := 0; n < len(p.ids) && !r.redactedCopies; n++ {
-		if r.at.isRedactedCopy(n) && !p.isDead(n) && !r.isOutdated(p.ids[n]) {
-			how, _ := r.at.admit(n)
-			r.redactedCopies = how == Cached || how == Masked // the caller of the run notes those that it reads
+	for n := 0; n < len(p.ids) && marks&^r.marks != 0; n++ {
+		further := r.at.class.at(n).tag() & marks &^ r.marks
+		if further == 0 || p.isDead(n) || r.isOutdated(p.ids[n]) {
+			continue
+		}
+
+		if how, _ := r.at.admit(n); how == Cached || how == Masked { // the caller of the run notes those that it reads
+			r.marks |= further
 		}
 	}
 }
-
-func (r *Row) isRedactedCopy(n int) bool { return r.class.at(n).tag()&ClassRedactedCopy != 0 }
 
 // IsHiddenBy reports whether a mask hides the values at the path of the step.
 func (s *Step) IsHiddenBy(mask *redaction.Mask) bool { return s.Path.isHiddenBy(mask) }

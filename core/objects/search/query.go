@@ -37,8 +37,8 @@ type Query struct {
 	// hidden are the paths that NoteMask has found, and hiddenInner the ones from NoteHiddenIn.
 	hidden      []int
 	hiddenInner []string
-	// redactedCopies is the result of ReadsRedactedCopies.
-	redactedCopies bool
+	// marks is the result of Marks.
+	marks byte
 	// subqueries belong to the filter, until Resolve has put their values into it.
 	subqueries []*Subquery
 	// pair has the positions of two selected values whose pairs are groups; nil without them.

@@ -82,8 +82,8 @@ func (r *Run) scanBlock(p *part, source int) {
 		r.planForCopies()
 	}
 
-	if flags&ClassRedactedCopy != 0 {
-		r.noteRedactedCopies(p, source)
+	if marks := flags & copyMarks; marks != 0 {
+		r.noteMarkedCopies(p, source, marks)
 	}
 
 	plain := isPlain(p.block, r.at.gate, source)

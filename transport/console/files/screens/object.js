@@ -48,8 +48,13 @@ const hasFiles = ({ id, signal }) => call("file.list", { id, limit: 1 }, { at: p
  */
 function whyNoData(o, unreadable) {
   if (unreadable) return "You can manage this object, but not read it. Its owner can share it with you.";
-  if (o?.origin) return "Only members of the incoming scope see the data of an import.";
+  if (o?.origin) return "This copy is withdrawn or hidden, or you are not in a scope that has it.";
   return "The object is deleted, or did not exist at this moment. Its history shows the earlier data.";
+}
+
+/** @param {StoredObject} o */
+function outdatedNote(o) {
+  return o.origin?.outdated && note("The partner has a newer version, which was rejected or has not arrived.");
 }
 
 /** @param {View} screen */
@@ -71,9 +76,10 @@ export default async function object(screen) {
   const name = o ? titleOf(o) : "Object";
   const branch = o?.environment_id && isBranch(o.environment_id) ? o.environment_id : "";
   const readable = o?.lifecycle === "active" && !audited;
-  const takesFiles = readable && !o.parent_id && !o.origin;
+  const canHaveFiles = readable && !o.parent_id;
+  const takesFiles = canHaveFiles && !o.origin;
   const upload = takesFiles && !param("at") && rights.has("file.put") ? uploads(screen) : undefined;
-  const withFiles = upload || (takesFiles && (await hasFiles(screen)));
+  const withFiles = upload || (canHaveFiles && (await hasFiles(screen)));
   const offer = commandWith(rights);
   const main = [
     (rights.has("audit.entries") || rights.has("access.who")) && auditEntriesLink(id, "button"),
@@ -89,7 +95,7 @@ export default async function object(screen) {
 
   /** @type {Record<string, false | undefined | (() => Child)>} */
   const parts = {
-    Data: () => (o?.data ? [hiddenPaths(o.redacted), dataView(o, screen.signal, branch)] : empty(whyNoData(o, unreadable))),
+    Data: () => (o?.data ? [outdatedNote(o), hiddenPaths(o.redacted), dataView(o, screen.signal, branch)] : empty(whyNoData(o, unreadable))),
     Files: withFiles && (() => files(screen, upload?.start)),
     Versions: readable && rights.has("object.versions") && (() => versions(screen, o)),
     Access: () => access(screen, o?.parent_id ?? id, rights),
