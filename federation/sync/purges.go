@@ -20,10 +20,21 @@ type purgeRounds struct {
 	after urn.ID
 	next  time.Time
 	pause time.Duration
+	// alarm wakes the lane at next; it may be nil.
+	alarm *time.Timer
 }
 
-// due returns the objects whose purge belongs in the next batch.
-func (r *purgeRounds) due(v *op.View, c *call) []urn.ID {
+// wakeAtNext sends a signal when the next round is due. A lane without changes would otherwise never begin it.
+func (r *purgeRounds) wakeAtNext(wake signal) {
+	if r.alarm == nil {
+		r.alarm = time.AfterFunc(time.Until(r.next), wake.send)
+	} else {
+		r.alarm.Reset(time.Until(r.next))
+	}
+}
+
+// due returns the objects whose purge belongs in the next batch. It signals wake when it may have further ones.
+func (r *purgeRounds) due(v *op.View, c *call, wake signal) []urn.ID {
 	if c.flow.Out.Purges == 0 {
 		*r = purgeRounds{}
 		return nil
@@ -34,9 +45,11 @@ func (r *purgeRounds) due(v *op.View, c *call) []urn.ID {
 	}
 
 	if time.Now().Before(r.next) {
+		r.wakeAtNext(wake)
 		return nil
 	}
 
+	// A new identity of the partner wakes the lane.
 	if !slices.Contains(c.PartnerExtensions(v), wire.ExtensionPurge) {
 		r.next = time.Now().Add(longestPause)
 		return nil
@@ -51,6 +64,7 @@ func (r *purgeRounds) due(v *op.View, c *call) []urn.ID {
 	r.after = ""
 	r.pause = min(max(2*r.pause, firstPause), longestPurgePause)
 	r.next = time.Now().Add(r.pause)
+	r.wakeAtNext(wake)
 
 	return sent
 }
@@ -58,6 +72,6 @@ func (r *purgeRounds) due(v *op.View, c *call) []urn.ID {
 // offerPurges adds the next purges to the queue, unless that has a full batch of withdrawals.
 func (d *dataLane) offerPurges(v *op.View, c *call) {
 	if q := d.queue.Load(); q != nil && (c.flow.Out.Purges == 0 || q.withdrawals() < wire.MaxItems) {
-		q.offer(v.Time, true, d.purges.due(v, c)...)
+		q.offer(v.Time, true, d.purges.due(v, c, d.work)...)
 	}
 }

@@ -73,6 +73,24 @@ func TestNewTermsNeedThePartnersSupport(t *testing.T) {
 	}
 }
 
+func TestUnconfirmedPurgesWakeTheLane(t *testing.T) {
+	t.Parallel()
+
+	s := toOldPartner(t)
+	id := s.Share("patient", `{}`)
+	s.settle()
+	s.purge(id)
+	raise(t, s.Other)
+	s.settle()
+	s.wantOutcome(id, "withdrawn purging")
+
+	reseal(t, s.Other)
+	for s.Connector().UnconfirmedPurges > 0 {
+		<-s.lane.work
+		s.settle()
+	}
+}
+
 func TestCopiesOfAnEarlierLevelGetTheirOwnKeys(t *testing.T) {
 	t.Parallel()
 
