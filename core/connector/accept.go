@@ -138,7 +138,7 @@ func (in *AcceptInput) complete(v *op.View, keys Keys, side *local, offer *wire.
 		return nil, f
 	}
 
-	if f := in.narrowExtras(v, &a.Terms); f != nil {
+	if f := in.narrowExtras(v, &a.Terms, offer.Identity.Extensions); f != nil {
 		return nil, f
 	}
 
@@ -153,8 +153,10 @@ func (in *AcceptInput) complete(v *op.View, keys Keys, side *local, offer *wire.
 	return &Pairing{Offer: offer, Identity: *side.Statement, Key: key, Agreement: text, AllowInternal: in.AllowInternal, Time: v.Time}, nil
 }
 
-// narrowExtras removes the offered terms that the caller declines, or that the feature level does not know.
-func (in *AcceptInput) narrowExtras(v state.View, terms *wire.Terms) *fault.Fault {
+// narrowExtras removes the offered terms that the caller declines, that the inviter has not announced, or that the
+// feature level does not know.
+func (in *AcceptInput) narrowExtras(v state.View, terms *wire.Terms, announced wire.Names) *fault.Fault {
+	terms.KeepExtensions(announced)
 	offered := *terms
 	in.Extras.applyTo(Acceptor, terms)
 	dropUnsupported(v, terms)

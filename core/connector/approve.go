@@ -24,7 +24,8 @@ var Approve = op.NewCommand(Ops, op.Spec[ApproveInput, Connector]{
 	Doc:     "Before the first approval, compare the partner's six words with its administrator. The connector is active when both sides have approved.",
 	Route:   "POST /v1/connectors/{id}/approve",
 	Access:  op.Anyone("approve"),
-	Faults:  manageFaults(fault.AgreementChanged, fault.SecondPersonRequired, fault.ConnectorInactive, fault.InvitationExpired),
+	Faults: manageFaults(fault.AgreementChanged, fault.SecondPersonRequired, fault.ConnectorInactive,
+		fault.InvitationExpired, fault.TermsRefused),
 	Example: ApproveInput{ID: ExampleID, AgreementDigest: exampleDigest},
 	Result:  example,
 	Undo:    Stated,
@@ -51,6 +52,13 @@ var Approve = op.NewCommand(Ops, op.Spec[ApproveInput, Connector]{
 	case a.AuthorID == tx.Caller.ID && policyOf(tx, c.OrgID).SecondPerson:
 		return Connector{}, fault.New(fault.SecondPersonRequired, "the organization requires that another administrator approves what you have set up")
 	}
+
+	if a.Terms.Extensions() != nil {
+		if f := checkAnnounced(&a.Terms, c.PartnerExtensions(tx)); f != nil {
+			return Connector{}, f
+		}
+	}
+
 	kept, restricted := c.keptRestriction(tx, a)
 	approve(tx, c, "approve", a)
 	if restricted {

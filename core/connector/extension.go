@@ -50,7 +50,7 @@ func checkAnnounced(terms *wire.Terms, announced wire.Names) *fault.Fault {
 // dropUnsupported removes the terms that the feature level does not know.
 func dropUnsupported(v state.View, terms *wire.Terms) {
 	if !feature.PartnerRecords.Enabled(v) {
-		terms.DropExtensions()
+		terms.KeepExtensions(nil)
 	}
 }
 

@@ -1,6 +1,9 @@
 package wire
 
-import "encoding/json"
+import (
+	"encoding/json"
+	"slices"
+)
 
 // The extensions of the protocol, as an identity announces them.
 const (
@@ -60,9 +63,14 @@ func (t *Terms) Extensions() (names Names) {
 	return names
 }
 
-// DropExtensions leaves the terms that earlier releases know.
-func (t *Terms) DropExtensions() {
-	t.Files = false
-	t.AcceptorSends.Routing = false
-	t.InviterSends.Routing = false
+// KeepExtensions removes the terms that use an extension other than the given ones.
+func (t *Terms) KeepExtensions(names Names) {
+	if !slices.Contains(names, ExtensionFiles) {
+		t.Files = false
+	}
+
+	if !slices.Contains(names, ExtensionRouting) {
+		t.AcceptorSends.Routing = false
+		t.InviterSends.Routing = false
+	}
 }
