@@ -115,6 +115,7 @@ func NewWiring() Wiring {
 			CheckShare:         flow.CheckShare,
 			OutgoingWarning:    connector.ShareWarning,
 			Withdrawn:          connector.NoteWithdrawal,
+			Reshared:           exchange.NoteReshare,
 			PublishedByData:    grants.IsPublished,
 			GrantedScopes:      grants.Scopes,
 			HasGranted:         grants.HasObjects,
@@ -174,6 +175,7 @@ func objectCallbacks() objects.Wiring {
 
 		CheckDestination: tenancy.CheckDestination,
 		ConnectorWiring: objects.ConnectorWiring{
+			Restored:         exchange.NoteRestore,
 			Purged:           exchange.NotePurge,
 			IsRedactedImport: exchange.IsRedacted,
 			SentBy:           connector.SentBy,

@@ -25,7 +25,8 @@ var undeclared = map[string]string{
 		stored_count stored_month stored_object stored_owner stored_owner_search stored_recount subscription subscription_period quota_notice usage_call
 		plugin_incidents plugin_changed listing_tally offer_block offer_block_count reference_usage cascade cascade_pending
 		branch_author branch_destination branch_draft_count reference_build reference_renaming grant grant_build
-		stored_seat stored_seat_search usage_cut object_late connector_clearing connector_purge connector_awaited_file`,
+		stored_seat stored_seat_search usage_cut object_late connector_clearing connector_purge connector_awaited_file
+		connector_reshare`,
 	"configuration of the cluster, or definitions without data": `
 		grant_policy setting join_token member registry_custom issuer object_type limit tuple_rule role queue secret_policy audit_key audit_witness
 		audit_cosignature audit_hold audit_retention witnessed_log witnessed_checkpoint connector_identity key_epochs keyring_copy data_key

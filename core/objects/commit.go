@@ -236,6 +236,7 @@ func (c *Mutation) store(tx *op.Tx, wiring *Wiring) {
 		}
 	case change.Restore:
 		h.reverseTombstone(tx, author)
+		wiring.Restored(tx, h)
 	case change.Purge:
 		DestroyContentKey(tx, string(h.ID))
 	default:

@@ -59,6 +59,8 @@ type Wiring struct {
 
 // ConnectorWiring contains the callbacks for the objects that connectors send and receive.
 type ConnectorWiring struct {
+	// Restored is called when a deleted object or file is restored, except for an import.
+	Restored func(tx *op.Tx, h *Header)
 	// Purged is called when an object or a file is purged, from feature.PartnerRecords.
 	Purged func(tx *op.Tx, h *Header)
 	// IsRedactedImport reports whether the partner has hidden a part of the newest version of an import.

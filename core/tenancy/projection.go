@@ -185,6 +185,12 @@ func ShareAt(k key.Key) (object, scope urn.ID) {
 
 // put stores the next version of a projection.
 func (p *Projection) put(tx *op.Tx) {
+	if p.Outgoing && p.Live() {
+		if was, ok := Projected(tx, p.ScopeID, p.ObjectID); ok && !was.Live() {
+			state.Wired[Wiring](tx).Reshared(tx, p.ScopeID, p.ObjectID)
+		}
+	}
+
 	p.Version++
 	projections.Put(tx.Tx, p)
 	if p.Outgoing && !p.Live() {

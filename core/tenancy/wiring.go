@@ -23,6 +23,8 @@ type Wiring struct {
 	OutgoingWarning func(tx *op.Tx, p *Projection) string
 	// Withdrawn is called when an object leaves the outgoing scope of a connector: its projection ends, or it is deleted.
 	Withdrawn func(tx *op.Tx, outgoing urn.ID)
+	// Reshared is called when an object whose projection had ended is shared into that outgoing scope again.
+	Reshared func(tx *op.Tx, outgoing, object urn.ID)
 	// PublishedByData reports whether a grant gives an object to a public scope, or it inherits access from a
 	// published object. HasGranted reports whether a grant may give any object to a scope.
 	PublishedByData func(v state.View, h *objects.Header) bool

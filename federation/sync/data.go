@@ -75,6 +75,7 @@ func (d *dataLane) step(ctx context.Context) (*call, bool, error) {
 
 		if c.flow.Out.InFlight == nil {
 			d.offerPurges(v, c)
+			d.offerReshared(v, c)
 			return nil
 		}
 
@@ -111,6 +112,15 @@ func (d *dataLane) step(ctx context.Context) (*call, bool, error) {
 		return c, true, d.restart(ctx, c, exchange.Diverged, 0)
 	}
 	return c, true, d.send(ctx, c, request, head)
+}
+
+// offerReshared adds the objects that were shared again before their withdrawal had a receipt.
+func (d *dataLane) offerReshared(v *op.View, c *call) {
+	if q := d.queue.Load(); q != nil && q.withdrawals() < wire.MaxItems {
+		withdraw, send := exchange.Select(v, c.Row).Reshared()
+		q.offer(v.Time, true, withdraw...)
+		q.offer(v.Time, false, send...)
+	}
 }
 
 func (d *dataLane) restart(ctx context.Context, c *call, reason string, epoch uint64) error {

@@ -95,10 +95,14 @@ var Acknowledge = op.NewCommand(Ops, op.Spec[AcknowledgeInput, op.Nothing]{
 	return op.Nothing{}, nil
 })
 
-// follow records the purges that the receipt confirms, and the files whose bytes it asks for.
+// follow records the withdrawals and purges that the receipt confirms, and the files whose bytes it asks for.
 func (r *Confirmation) follow(tx *op.Tx, f *connector.Flow, sent *wire.Batch) {
 	for i := range sent.Items {
 		item := &sent.Items[i]
+		if item.Kind == wire.KindWithdraw {
+			confirmReshare(tx, f.ID, urn.ID(item.ObjectID))
+		}
+
 		if !bool(item.Purge) && !item.IsFile() {
 			continue
 		}

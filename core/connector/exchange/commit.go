@@ -155,10 +155,11 @@ var Commit = op.NewCommand(Ops, op.Spec[CommitInput, Committed]{
 	return done, nil
 })
 
-// follow updates the rows of the files and the purges that a command has handled.
+// follow updates the rows of the files, reshares and purges that a command has handled.
 func (in *CommitInput) follow(tx *op.Tx, f *connector.Flow, done Committed, items []wire.Item) {
 	for _, change := range in.Changes[:done.Changes] {
 		endAwaiting(tx, f, change.ObjectID)
+		endReshare(tx, f.ID, change.ObjectID, items)
 	}
 
 	for i := range items {

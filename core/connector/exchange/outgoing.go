@@ -44,6 +44,10 @@ func (s *Selection) judge(id urn.ID) (*objects.Header, string) {
 		return nil, reasonGone
 	}
 
+	if s.awaitsWithdrawal(id) {
+		return h, reasonGone
+	}
+
 	if h.IsFile() {
 		return s.judgeFile(h)
 	}
