@@ -220,11 +220,19 @@ func meaning(action string, body wire.Body) string {
 	case *wire.Purge:
 		return "stated that it destroyed " + count(b.Objects, "copy", "copies")
 	case *wire.Batch:
-		return fmt.Sprintf("sent items %s of epoch %d", span(b.First(), b.Last()), b.Epoch)
+		parts := []string{fmt.Sprintf("sent items %s of epoch %d", span(b.First(), b.Last()), b.Epoch)}
+		for _, i := range b.Items {
+			if i.Kind == wire.KindWithdraw && i.Purge {
+				parts = append(parts, fmt.Sprintf("item %d: purge of %s", i.Number, i.ObjectID))
+			}
+		}
+
+		return strings.Join(parts, "; ")
 	case *wire.Receipt:
 		parts := []string{fmt.Sprintf("received items %s of epoch %d, in the batch %s", span(b.First, b.Last), b.Epoch, b.Batch)}
 		for _, e := range b.Exceptions {
-			parts = append(parts, strings.TrimSpace(fmt.Sprintf("item %d: %s %s", e.Number, e.Outcome, e.Code)))
+			outcome := fmt.Sprintf("item %d: %s %s %s", e.Number, e.Outcome, e.Code, e.Pointer)
+			parts = append(parts, strings.TrimSpace(outcome))
 		}
 		return strings.Join(parts, "; ")
 	}

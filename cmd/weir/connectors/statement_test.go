@@ -61,6 +61,16 @@ func TestVerifyStatement(t *testing.T) {
 		want       string
 	}{
 		{"receipt", file, true, "received items 8-9 of epoch 3, in the batch ; item 9: rejected loop"},
+		{"purge", wire.Encode(stated(t, wire.ActionBatch, wire.Batch{Epoch: 3, Items: []wire.Item{
+			{Kind: wire.KindWithdraw, Number: 8, ObjectID: "obj_" + strings.Repeat("1", 32)},
+			{Kind: wire.KindWithdraw, Number: 9, ObjectID: "obj_" + strings.Repeat("2", 32), Purge: true},
+		}})), true, "sent items 8-9 of epoch 3; item 9: purge of obj_2222"},
+		{"codes of extensions", wire.Encode(stated(t, wire.ActionReceipt, wire.Receipt{
+			Epoch: 3, First: 8, Last: 9, Exceptions: []wire.Exception{
+				{Number: 8, Outcome: wire.Withdrawn, Code: wire.CodePurged},
+				{Number: 9, Outcome: wire.Rejected, Code: wire.CodeContractViolation, Pointer: "/data/n"},
+			},
+		})), true, "item 8: withdrawn purged; item 9: rejected contract-violation /data/n"},
 		{"saved on Windows", "\uFEFF" + strings.ReplaceAll(file, `","`, "\",\r\n  \""), true, "received items"},
 		{"page", wire.Encode(object{"items": []any{object{"statement": stated(t, wire.ActionPurge, wire.Purge{Objects: 2})}}}), true, "destroyed 2 copies"},
 		{"terminal codes", wire.Encode(stated(t, wire.ActionRevoke, wire.Transition{Reason: "\x1b[2J"})), true, "revoked the connector (reason: \uFFFD[2J)"},
