@@ -25,6 +25,7 @@ type Party struct {
 // Terms limit both directions and the lease.
 type Terms struct {
 	AcceptorSends Direction `json:"acceptor_sends"`
+	Files         bool      `json:"files,omitempty"`
 	InviterSends  Direction `json:"inviter_sends"`
 	LeaseSeconds  int64     `json:"lease_seconds"`
 }
@@ -33,6 +34,7 @@ type Terms struct {
 type Direction struct {
 	BytesPerMinute   int64  `json:"bytes_per_minute"`
 	ObjectsPerMinute int64  `json:"objects_per_minute"`
+	Routing          bool   `json:"routing,omitempty"`
 	Types            []Type `json:"types"`
 }
 
@@ -75,11 +77,22 @@ func (d Direction) intersect(o Direction) Direction {
 	types := slices.DeleteFunc(slices.Clone(d.Types), func(t Type) bool {
 		return !slices.ContainsFunc(o.Types, func(u Type) bool { return t.Type == u.Type && t.As == u.As })
 	})
-	return Direction{min(d.BytesPerMinute, o.BytesPerMinute), min(d.ObjectsPerMinute, o.ObjectsPerMinute), types}
+
+	return Direction{
+		BytesPerMinute:   min(d.BytesPerMinute, o.BytesPerMinute),
+		ObjectsPerMinute: min(d.ObjectsPerMinute, o.ObjectsPerMinute),
+		Routing:          d.Routing && o.Routing,
+		Types:            types,
+	}
 }
 
 func (t Terms) intersect(o Terms) Terms {
-	return Terms{t.AcceptorSends.intersect(o.AcceptorSends), t.InviterSends.intersect(o.InviterSends), min(t.LeaseSeconds, o.LeaseSeconds)}
+	return Terms{
+		AcceptorSends: t.AcceptorSends.intersect(o.AcceptorSends),
+		Files:         t.Files && o.Files,
+		InviterSends:  t.InviterSends.intersect(o.InviterSends),
+		LeaseSeconds:  min(t.LeaseSeconds, o.LeaseSeconds),
+	}
 }
 
 func (t Terms) within(o Terms) bool { return Canonical(t.intersect(o)) == Canonical(t) }

@@ -63,15 +63,17 @@ func (c *connector) serveCompare(r compareRequest) (compareAnswer, error) {
 	if err := c.active(); err != nil {
 		return compareAnswer{}, err
 	}
+
 	held := []Held{}
 	for _, id := range slices.Backward(slices.Sorted(maps.Keys(c.copies))) {
 		if id > r.Above && (r.Upto == "" || id <= r.Upto) {
-			held = append(held, Held{id, c.copies[id].Version, c.copies[id].Commitment})
+			held = append(held, Held{id, c.copies[id].Version, c.copies[id].listed()})
 		}
 	}
 	if r.Items {
 		return compareAnswer{Items: held[:min(len(held), intervalSize)]}, nil
 	}
+
 	var answer compareAnswer
 	upto := r.Upto
 	for ; len(held) > intervalSize; held = held[intervalSize:] {

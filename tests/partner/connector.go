@@ -18,6 +18,9 @@ type connector struct {
 	inviter bool
 	remote  Remote
 
+	extensions []string
+	violation  func(data string) (pointer string) // may be nil
+
 	versions   versions
 	suspended  [2]bool
 	end        string     // "rejected" or "revoked"
@@ -34,17 +37,22 @@ type connector struct {
 	cosigned int64
 	offered  int64 // the size of the checkpoint in the last answer to a heartbeat
 
-	next     Position // of the next own item
-	received Position
-	receipts []storedReceipt // of the current epoch
-	copies   map[string]Copy
-	used     usage
+	next      Position // of the next own item
+	received  Position
+	receipts  []storedReceipt // of the current epoch
+	copies    map[string]Copy
+	transfers map[string]Transfer
+	purged    map[string]bool
+	used      usage
 }
 
 func (c *connector) clone() connector {
 	d := *c
 	d.log, d.versions, d.copies = c.log.prefix(c.log.size), slices.Clone(c.versions), maps.Clone(c.copies)
 	d.handled, d.evidence, d.outbox, d.receipts = slices.Clip(c.handled), slices.Clip(c.evidence), slices.Clip(c.outbox), slices.Clip(c.receipts)
+	d.transfers = maps.Clone(c.transfers)
+	d.purged = maps.Clone(c.purged)
+
 	return d
 }
 

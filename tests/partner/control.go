@@ -56,8 +56,10 @@ func (c *connector) apply(side int, action string, body Control, s Statement) bo
 			c.end, c.revocation = "revoked", &s
 			c.declare("purge", Control{Objects: new(len(c.copies))})
 			clear(c.copies)
+			clear(c.transfers)
 		}
 	}
+
 	return true
 }
 

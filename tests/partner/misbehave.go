@@ -1,6 +1,11 @@
 package partner
 
-import "crypto/tls"
+import (
+	"context"
+	"crypto/tls"
+	"encoding/json"
+	"maps"
+)
 
 // Faults change the answers of a partner.
 type Faults struct {
@@ -74,6 +79,22 @@ func (m Misbehavior) BatchAt(at Position, items ...Item) *Batch {
 	return m.p.c.batch(at, items)
 }
 
+// BatchWith appends the next batch, with one item in which some fields have any values.
+func (m Misbehavior) BatchWith(item Item, fields map[string]any) *Batch {
+	defer m.p.lock()()
+	c := &m.p.c
+	item.Number = c.next.Number
+	item.Content.Number = item.Number
+
+	var altered map[string]any
+	must(0, json.Unmarshal([]byte(Canonical(item)), &altered))
+	maps.Copy(altered, fields)
+
+	r := c.log.append("connector_batch", c.link, map[string]any{"epoch": c.next.Epoch, "items": []any{altered}})
+
+	return &Batch{Epoch: c.next.Epoch, Items: []Item{item}, record: r}
+}
+
 // DataRequest returns the request for a batch, to be changed and sent by a Client.
 func (m Misbehavior) DataRequest(b *Batch) DataRequest {
 	defer m.p.lock()()
@@ -86,6 +107,15 @@ func (m Misbehavior) ControlRequest(action, link string, body any) ControlReques
 	c := &m.p.c
 	r := c.log.append(action, link, body)
 	return ControlRequest{Header: c.header(), Growth: c.log.growth(c.shown), Statements: []Statement{c.log.statement(r)}}
+}
+
+// Declare sends a control statement of any action, link and body, which has no effect on the own side.
+func (m Misbehavior) Declare(ctx context.Context, action, link string, body any) error {
+	m.p.mu.Lock()
+	m.p.c.outbox = append(m.p.c.outbox, m.p.c.log.append(action, link, body))
+	m.p.mu.Unlock()
+
+	return m.p.Flush(ctx)
 }
 
 // Client returns a new client with the own TLS key, for raw and replayed requests to the other side.

@@ -95,6 +95,7 @@ func (p *Partner) Accept(ctx context.Context, file []byte, edit func(*Agreement)
 	p.mu.Lock()
 	key, identity := p.presented, p.introduce()
 	agreement.Acceptor = Party{p.c.log.key, p.name}
+	agreement.Terms = agreement.Terms.only(p.c.extensions).only(inviter.Extensions)
 	p.mu.Unlock()
 	if edit != nil {
 		edit(&agreement)
@@ -154,6 +155,8 @@ func (p *Partner) servePair(ctx context.Context, conn *tls.ConnectionState, r pa
 	case !ok || agreement.Link != draft.Link || agreement.Version != 1 || agreement.Inviter != draft.Inviter ||
 		agreement.Acceptor.LogKey != acceptor.LogKey || !agreement.Terms.within(draft.Terms):
 		return pairAnswer{}, conflict("terms-refused", "the agreement is not within the invitation")
+	case !agreement.Terms.within(agreement.Terms.only(acceptor.Extensions)):
+		return pairAnswer{}, conflict("terms-refused", "the agreement uses an extension that the identity lacks")
 	}
 	back, endpoint, err := dial(ctx, key, acceptor.Identity)
 	if err != nil {

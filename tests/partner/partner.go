@@ -36,13 +36,18 @@ type Partner struct {
 	faults     Faults
 }
 
-// Listen starts a partner with new keys. The address of the listener is its endpoint.
-func Listen(name string, listener net.Listener) *Partner {
+// Listen starts a partner with new keys. The address of the listener is its endpoint. It ignores the terms and fields
+// of all extensions but the given ones.
+func Listen(name string, listener net.Listener, extensions ...string) *Partner {
 	p := &Partner{name: name, endpoint: listener.Addr().String(), stopped: make(chan error, 1), presented: newTLSKey(), clients: map[string]*Client{}}
 	p.keys = []tls.Certificate{p.presented}
 	origin := "partner/" + hex.EncodeToString(random(16)) + "/1"
 	p.c = connector{witness: witness{origin + "/witness", ed25519.NewKeyFromSeed(random(32))}, next: Position{1, 1}, copies: map[string]Copy{}}
 	p.c.log.signer, p.c.log.key = newLogKey(origin)
+	p.c.extensions = extensions
+	p.c.transfers = map[string]Transfer{}
+	p.c.purged = map[string]bool{}
+
 	p.server = &http.Server{
 		Handler: http.HandlerFunc(p.serve), TLSConfig: p.serverTLS(), ReadHeaderTimeout: timeout,
 		ErrorLog: slog.NewLogLogger(slog.DiscardHandler, slog.LevelError), // refused handshakes are expected
@@ -72,6 +77,7 @@ func (p *Partner) lock() (unlock func()) {
 
 func (p *Partner) identity() Identity {
 	id := Identity{Endpoints: []string{p.endpoint}, LogKey: p.c.log.key, Protocols: []int{1}, WitnessKey: p.c.witness.key()}
+	id.Extensions = p.c.extensions
 	for _, key := range p.keys {
 		id.TLSKeys = append(id.TLSKeys, pinOf(key.Leaf))
 	}
@@ -89,10 +95,12 @@ type Status struct {
 	Terms     Terms // with both restrictions
 	Readable  bool  // whether the connector is active and its lease is running
 	Received  Position
-	Copies    map[string]Copy // by the ID at the sender
-	Handled   []Verified      // the control statements of the other side
-	Cosigned  int64           // the largest size of the own log that the other side has cosigned
-	Evidence  []string        // contradictions of the other side
+	Copies    map[string]Copy     // by the ID at the sender
+	Transfers map[string]Transfer // by the ID of the file
+	Purged    map[string]bool     // the IDs whose purge it has confirmed
+	Handled   []Verified          // the control statements of the other side
+	Cosigned  int64               // the largest size of the own log that the other side has cosigned
+	Evidence  []string            // contradictions of the other side
 }
 
 // Status returns the current state.
@@ -102,9 +110,12 @@ func (p *Partner) Status() Status {
 	s := Status{
 		Header: c.header(), Identity: p.identity(), LogSize: c.log.size, Remote: c.remote, Received: c.received, Copies: maps.Clone(c.copies),
 		Handled: slices.Clone(c.handled), Cosigned: c.cosigned, Evidence: slices.Clone(c.evidence),
+		Transfers: maps.Clone(c.transfers), Purged: maps.Clone(c.purged),
 	}
 	if c.link != "" {
-		s.State, s.Agreement, s.Terms = c.state(), c.versions.inForce().Agreement, c.versions.terms()
+		s.State = c.state()
+		s.Agreement = c.versions.inForce().Agreement
+		s.Terms = c.terms()
 		s.Readable = s.State == "active" && time.Now().Before(c.lease)
 	}
 	return s

@@ -16,11 +16,11 @@ func check(t *testing.T, err error) {
 	}
 }
 
-func listen(t *testing.T, name string) *partner.Partner {
+func listen(t *testing.T, name string, extensions ...string) *partner.Partner {
 	t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	check(t, err)
-	p := partner.Listen(name, listener)
+	p := partner.Listen(name, listener, extensions...)
 	t.Cleanup(func() { check(t, p.Close()) })
 	return p
 }
@@ -73,6 +73,38 @@ func TestLifeOfAConnector(t *testing.T) {
 	_, err = b.Heartbeat(ctx)
 	if e, ok := errors.AsType[*partner.Error](err); !ok || e.Code != "revoked" {
 		t.Errorf("heartbeat after the end: %v", err)
+	}
+}
+
+func TestExtensionsNeedBothSides(t *testing.T) {
+	for name, row := range map[string]struct {
+		extensions  []string
+		files       int
+		file, purge string
+	}{
+		"with extensions":    {partner.Extensions(), 1, "", "purged"},
+		"without extensions": {nil, 0, "type-not-allowed", ""},
+	} {
+		a, b := listen(t, "Acme", partner.Extensions()...), listen(t, "Beta AG", row.extensions...)
+		terms := partner.Terms{InviterSends: partner.Sends("invoice"), AcceptorSends: partner.Sends(), LeaseSeconds: 60}
+		terms.Files = true
+		check(t, b.Accept(t.Context(), a.Invite(terms), nil))
+		check(t, a.Approve(t.Context()))
+		check(t, b.Approve(t.Context()))
+
+		id, scan := partner.NewID(), strings.Repeat("scan", partner.MaxChunk/2)
+		_, err := a.Send(t.Context(), invoice(id))
+		check(t, err)
+
+		e, err := a.SendFile(t.Context(), partner.File(partner.NewID(), id, 1, partner.Describe("scan", scan)), scan)
+		if files := b.Status().FilesOf(id); err != nil || e.Code != row.file || len(files) != row.files {
+			t.Errorf("%s: the file got %+v, %v, and the receiver has %d; want %+v", name, e, err, len(files), row)
+		}
+
+		e, err = a.SendOne(t.Context(), partner.Purge(id))
+		if left := len(b.Status().Copies); err != nil || e.Code != row.purge || left != 0 {
+			t.Errorf("%s: the purge got %+v, %v, and left %d copies; want %q and none", name, e, err, left, row.purge)
+		}
 	}
 }
 

@@ -2,9 +2,11 @@ package partner
 
 import (
 	"encoding/json"
+	"maps"
 	"net/http"
 	"regexp"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -12,6 +14,26 @@ import (
 type Copy struct {
 	Item
 	Epoch int64
+	// Outdated reports that a newer version was not applied.
+	Outdated bool
+	// Key and Bytes are set for a file.
+	Key, Bytes string
+}
+
+// listed returns the commitment for a comparison.
+func (c Copy) listed() string {
+	if c.Outdated {
+		return strings.Repeat("0", 64)
+	}
+
+	return c.Commitment
+}
+
+// contradicts reports whether an item gives the version of the copy another content.
+func (c Copy) contradicts(epoch int64, item Item) bool {
+	isSameVersion := c.Epoch == epoch && c.Version == item.Version
+
+	return isSameVersion && c.Commitment != item.Commitment && !c.Redacted && !item.Redacted
 }
 
 type storedReceipt struct {
@@ -76,30 +98,87 @@ func (c *connector) incoming() Direction {
 	return c.versions.terms().InviterSends
 }
 
-// store applies an item. The outcome is empty if it was applied.
-func (c *connector) store(epoch int64, item Item) (outcome, code string) {
+func rejected(code string) Exception { return Exception{Outcome: "rejected", Code: code} }
+
+func unchanged(code string) Exception { return Exception{Outcome: "unchanged", Code: code} }
+
+// applyItem returns the exception for an item without its number; an empty one if it needs none.
+func (c *connector) applyItem(epoch int64, item Item) Exception {
+	if item.Kind == "withdraw" {
+		return c.withdraw(item)
+	}
+
+	if item.Kind != "object" {
+		return Exception{Outcome: "unsupported"}
+	}
+
+	e := c.store(epoch, item)
+	if held, holds := c.copies[item.ObjectID]; holds && held.Version < item.Version {
+		held.Outdated = true
+		c.copies[item.ObjectID] = held
+	}
+
+	return e
+}
+
+// withdraw removes a copy with its files and transfers. Nothing else has their content, so that is also a purge.
+func (c *connector) withdraw(item Item) Exception {
+	gone := item.ObjectID
+	maps.DeleteFunc(c.copies, func(id string, file Copy) bool { return id == gone || file.ParentID == gone })
+	maps.DeleteFunc(c.transfers, func(id string, t Transfer) bool { return id == gone || t.ParentID == gone })
+
+	if !item.Purge || !c.supports(Purges) {
+		return Exception{}
+	}
+
+	c.purged[gone] = true
+
+	return Exception{Outcome: "withdrawn", Code: "purged"}
+}
+
+// allows reports whether the terms include a type.
+func (c *connector) allows(name string) bool {
+	if name == FileType {
+		return c.terms().Files
+	}
+
+	return slices.ContainsFunc(c.incoming().Types, func(t Type) bool { return t.Type == name })
+}
+
+// store applies a version of an object or a file.
+func (c *connector) store(epoch int64, item Item) Exception {
 	held, holds := c.copies[item.ObjectID]
+	data := item.Content.Data
+
 	var members map[string]json.RawMessage
 	switch {
-	case item.Kind == "withdraw":
-		delete(c.copies, item.ObjectID)
-	case item.Kind != "object":
-		return "unsupported", ""
+	case c.purged[item.ObjectID]:
+		return rejected("purged")
 	case item.Content.Absent:
-		return "unchanged", "absent"
-	case holds && held.Type != item.Type || !slices.ContainsFunc(c.incoming().Types, func(t Type) bool { return t.Type == item.Type }):
-		return "rejected", "type-not-allowed"
-	case len(item.Content.Data) > 256<<10 || json.Unmarshal([]byte(item.Content.Data), &members) != nil || members == nil:
-		return "rejected", "contract-violation"
-	case held.Commitment == item.Commitment && held.Version == item.Version, held.Epoch == epoch && held.Version > item.Version:
-		return "unchanged", ""
-	case held.Epoch == epoch && held.Version == item.Version && !held.Redacted && !item.Redacted:
+		return unchanged("absent")
+	case (holds && held.Type != item.Type) || !c.allows(item.Type):
+		return rejected("type-not-allowed")
+	case len(data) > 256<<10 || json.Unmarshal([]byte(data), &members) != nil || members == nil:
+		return rejected("contract-violation")
+	case held.listed() == item.Commitment && held.Version == item.Version:
+		return unchanged("")
+	case held.Epoch == epoch && held.Version > item.Version:
+		return unchanged("")
+	case held.contradicts(epoch, item):
 		c.contradict("two commitments for one version of " + item.ObjectID)
-		return "unchanged", ""
-	default:
-		c.copies[item.ObjectID] = Copy{item, epoch}
+		return unchanged("")
+	case item.Type == FileType:
+		return c.storeFile(epoch, item)
+	case c.violation != nil && c.violation(data) != "":
+		return Exception{Outcome: "rejected", Code: "contract-violation", Pointer: c.violation(data)}
 	}
-	return "", ""
+
+	c.copies[item.ObjectID] = Copy{Item: item, Epoch: epoch}
+	if !holds && c.terms().Files {
+		return Exception{Outcome: "applied", Code: "new"}
+	}
+
+	return Exception{}
 }
 
 // receipt returns the stored receipt of a repeated batch, or else applies the batch.
@@ -121,12 +200,15 @@ func (c *connector) receipt(b *Batch, entry string, size int) (record, error) {
 	case expected == 1:
 		c.receipts = nil
 	}
+
 	receipt := Receipt{Batch: Digest(entry), Epoch: b.Epoch, First: first, Last: last}
 	for _, item := range b.Items {
-		if outcome, code := c.store(b.Epoch, item); outcome != "" {
-			receipt.Exceptions = append(receipt.Exceptions, Exception{code, item.Number, outcome})
+		if e := c.applyItem(b.Epoch, item); e.Outcome != "" {
+			e.Number = item.Number
+			receipt.Exceptions = append(receipt.Exceptions, e)
 		}
 	}
+
 	r := c.log.append("connector_receipt", c.link, receipt)
 	c.received, c.receipts = Position{b.Epoch, last}, append(c.receipts, storedReceipt{last, r})
 	return r, nil

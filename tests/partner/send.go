@@ -15,6 +15,8 @@ type Item struct {
 	Kind       string `json:"kind"`
 	Number     int64  `json:"number"`
 	ObjectID   string `json:"object_id"`
+	ParentID   string `json:"parent_id,omitempty"`
+	Purge      bool   `json:"purge,omitempty"`
 	Redacted   bool   `json:"redacted,omitempty"`
 	Type       string `json:"type,omitempty"`
 	Version    int64  `json:"version,omitempty"`
@@ -45,6 +47,9 @@ func Object(id, objectType string, version int64, data string) Item {
 // Withdraw returns the item that withdraws an object.
 func Withdraw(id string) Item { return Item{Kind: "withdraw", ObjectID: id} }
 
+// Purge returns the item that asks for the destruction of a copy.
+func Purge(id string) Item { return Item{Kind: "withdraw", ObjectID: id, Purge: true} }
+
 // Batch is the body of connector_batch.
 type Batch struct {
 	Epoch int64  `json:"epoch"`
@@ -62,11 +67,12 @@ type Receipt struct {
 	Last       int64       `json:"last"`
 }
 
-// Exception is the outcome of an item that was not applied.
+// Exception is the outcome of an item that was not applied or withdrawn, or that has a code.
 type Exception struct {
 	Code    string `json:"code,omitempty"`
 	Number  int64  `json:"number"`
 	Outcome string `json:"outcome"`
+	Pointer string `json:"pointer,omitempty"`
 }
 
 // DataRequest is the request "data".

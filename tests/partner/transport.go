@@ -137,7 +137,12 @@ func (p *Partner) answer(r *http.Request, name string, body []byte) (any, error)
 		return handle(body, p.c.serveData)
 	case "compare":
 		return handle(body, p.c.serveCompare)
+	case "chunk":
+		if p.c.supports(Files) {
+			return handle(body, p.c.serveChunk)
+		}
 	}
+
 	return nil, malformed("unknown request " + name)
 }
 

@@ -43,6 +43,7 @@ type Position struct {
 // Identity is the body of connector_identity.
 type Identity struct {
 	Endpoints  []string `json:"endpoints"`
+	Extensions []string `json:"extensions,omitempty"`
 	LogKey     string   `json:"log_key"`
 	Protocols  []int    `json:"protocols"`
 	TLSKeys    []string `json:"tls_keys"`
