@@ -330,7 +330,7 @@ func (c account) try(ctx context.Context, method, path string, body any) (answer
 	}
 
 	for {
-		a, err := c.send(ctx, int(c.side.turn.Add(1)%3), method, path, body, key)
+		a, err := c.send(ctx, int(c.side.turn.Add(1))%len(c.side.Nodes()), method, path, body, key)
 		var problem struct{ Code string }
 		if a.status >= 500 {
 			err = errors.Join(err, json.Unmarshal(a.body, &problem))

@@ -50,6 +50,7 @@ func launchPartnerSite(tb testing.TB) *partnerSite {
 func TestPartner(t *testing.T) {
 	startsNodes(t)
 	s := launchPartnerSite(t)
+	s.seal(t)
 	t.Run("floods", s.floods) // alone, because it counts the entries of the cluster
 
 	// Most of these wait for heartbeats, so they run at once, whatever -parallel is.
@@ -60,11 +61,16 @@ func TestPartner(t *testing.T) {
 		"lease": s.lease, "cosignatures": s.cosignatures, "succession": s.succession, "contradictions": s.contradictions,
 		"weir invites": s.lifecycle(weirInvites), "weir accepts": s.lifecycle(weirAccepts), "revocation by heartbeat": s.revocationByHeartbeat,
 		"withdrawal": s.withdrawal, "restored cluster": restoredCluster,
+		"files to the partner": s.filesToPartner, "files from the partner": s.filesFromPartner, "purges": s.purges,
+		"pointers": s.pointers, "later extensions": s.laterExtensions, "unannounced terms": s.unannouncedTerms,
+		"invalid files": s.invalidFiles, "invalid chunks": s.invalidChunks, "other types": s.fieldsOfOtherTypes,
+		"invalid offsets": s.invalidOffsets,
 	} {
 		wg.Go(func() { t.Run(name, test) })
 	}
 	wg.Wait()
 	s.weir(t, "audit", "verify")
+	s.weir(t, "compliance", "run")
 }
 
 func succeeds(tb testing.TB, err error) {
@@ -107,11 +113,11 @@ const (
 // longLease cannot end during a test. Weir then sends a heartbeat when the connector changes, as by connector.retry.
 const longLease = 3000
 
-func (s *partnerSite) newPartner(tb testing.TB) *partner.Partner {
+func (s *partnerSite) newPartner(tb testing.TB, extensions ...string) *partner.Partner {
 	tb.Helper()
 	listener, err := s.listen()
 	succeeds(tb, err)
-	p := partner.Listen("Beta AG", listener)
+	p := partner.Listen("Beta AG", listener, extensions...)
 	tb.Cleanup(func() { succeeds(tb, p.Close()) })
 	return p
 }
