@@ -27,13 +27,15 @@ func federationCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "federation",
 		Short: "Exchange objects between two clusters during faults, and check the copies",
-		Long: `Federation connects two clusters. Clients of both create, update, project, unproject and delete objects, and read
-the copies of the other side, while administrators suspend and resume the connector. Faults within each cluster
-(see weir-jepsen --help) and faults of the link overlap.
+		Long: `Federation connects two clusters. Clients of both create, update, project, unproject, delete and purge objects,
+upload and delete their files, and read the copies of the other side with their versions and files, while
+administrators suspend and resume the connector. Faults within each cluster (see weir-jepsen --help) and faults of
+the link overlap.
 
-A copy may be visible only if its original was projected at most one lease earlier. After the faults, each projected
-object must have exactly one copy with its newest version, and weir connector verify and weir compliance run must
-pass on both sides. Each planned fault must occur in at least one run.
+A copy or its file may be visible only if its original was projected at most one lease earlier. A file must have the
+bytes of an upload, and a withdrawn version must stay unreadable. After the faults, each projected object must have
+exactly one copy with its newest version and its files, each purge must be confirmed, and weir connector verify and
+weir compliance run must pass on both sides. Each planned fault must occur in at least one run.
 
 Link faults:
 

@@ -153,6 +153,10 @@ func show(r *jepsen.Report, output string) error {
 			fmt.Println("  undos:", w.Undos, "merges:", w.Merges)
 		}
 
+		if w.Downloads+w.Purges > 0 {
+			fmt.Println("  downloads:", w.Downloads, "purges:", w.Purges)
+		}
+
 		if w.Leases > 0 {
 			fmt.Println("  leases:", w.Leases)
 		}

@@ -332,9 +332,27 @@ func forked(n uint64, newest [32]byte) [32]byte {
 	},
 	{
 		name: "ignored-epoch", says: "a connector keeps the higher version of an earlier epoch",
-		file:      "core/connector/exchange/receiver.go",
-		edits:     []edit{{"i.Epoch == epoch && i.Version > next.OriginVersion", "i.Version > next.OriginVersion"}},
+		file:      "core/connector/exchange/import.go",
+		edits:     []edit{{"i.Epoch == epoch && i.Version > item.Version", "i.Version > item.Version"}},
 		linkFault: "restore",
+	},
+	{
+		name: "skipped-withdrawal", says: "a connector omits the withdrawal of an object that is shared again",
+		file:      "core/connector/exchange/reshare.go",
+		edits:     []edit{{".Out.Withdrawal != nil {", ".Out.Withdrawal != nil && false {"}},
+		linkFault: "cut",
+	},
+	{
+		name: "forgotten-files", says: "a connector does not send the files of an object that is shared again",
+		file:      "core/connector/exchange/receiver.go",
+		edits:     []edit{{`action == "create" && r.terms.Files`, "!known && r.terms.Files"}},
+		linkFault: "cut",
+	},
+	{
+		name: "unsent-purge", says: "a connector sends no purge for an object that it has withdrawn",
+		file:      "core/connector/exchange/purge.go",
+		edits:     []edit{{"if !share.Outgoing {", "if !share.Outgoing || !share.Live() {"}},
+		linkFault: "cut",
 	},
 	{
 		name: "wall-clock-lease", says: "each node judges the lease of imports by its own wall clock",

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 
 	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/objects/lifecycle"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
@@ -32,8 +33,14 @@ type direction struct {
 	values           atomic.Uint64
 
 	mu      sync.Mutex // guards the rest
-	imports []urn.ID   // all that a list has returned
+	imports []imported // all that a list has returned
 	known   map[urn.ID]bool
+}
+
+// imported is a copy at the receiver.
+type imported struct {
+	id     urn.ID
+	origin string
 }
 
 // writer changes its own objects, one call at a time. It abandons an object after a few calls, so
@@ -43,30 +50,61 @@ type writer struct {
 	client int
 	random *rand.Rand
 	own    []urn.ID
+	// deleted is the object that it purges next; it may be empty.
+	deleted urn.ID
+}
+
+// weights are the relative frequencies of the changes to an object.
+var weights = []struct {
+	step   model.ExchangeStep
+	weight int
+}{
+	{model.WriteOriginal, 6}, {model.ProjectOriginal, 3}, {model.UnprojectOriginal, 2}, {model.DeleteOriginal, 1},
+	{model.PutFile, 3}, {model.DeleteFile, 1},
 }
 
 // turn makes the next change.
 func (w *writer) turn(ctx context.Context) history.Outcome {
+	if id := w.deleted; id != "" {
+		w.deleted = ""
+		_, outcome := w.change(ctx, model.PurgeOriginal, id)
+
+		return outcome
+	}
+
 	if len(w.own) < perWriter {
 		id, outcome := w.change(ctx, model.WriteOriginal, "")
 		if outcome != history.OK {
 			return outcome
 		}
+
 		w.own = append(w.own, id)
 		return w.changeOwn(ctx, model.ProjectOriginal, len(w.own)-1)
 	}
-	steps := []model.ExchangeStep{
-		model.WriteOriginal, model.WriteOriginal, model.WriteOriginal, model.WriteOriginal, model.WriteOriginal, model.WriteOriginal,
-		model.ProjectOriginal, model.ProjectOriginal, model.ProjectOriginal, model.UnprojectOriginal, model.UnprojectOriginal, model.DeleteOriginal,
+
+	var steps []model.ExchangeStep
+	for _, row := range weights {
+		steps = append(steps, slices.Repeat([]model.ExchangeStep{row.step}, row.weight)...)
 	}
+
 	return w.changeOwn(ctx, steps[w.random.IntN(len(steps))], w.random.IntN(len(w.own)))
 }
 
-func (w *writer) changeOwn(ctx context.Context, step model.ExchangeStep, i int) history.Outcome {
-	_, outcome := w.change(ctx, step, w.own[i])
+func (w *writer) changeOwn(ctx context.Context, step model.ExchangeStep, i int) (outcome history.Outcome) {
+	if step == model.PutFile || step == model.DeleteFile {
+		outcome = w.changeFile(ctx, step, w.own[i])
+	} else {
+		_, outcome = w.change(ctx, step, w.own[i])
+	}
+
+	if step == model.DeleteOriginal && outcome == history.OK && w.random.IntN(3) > 0 {
+		w.deleted = w.own[i]
+	}
+
 	if outcome == history.Unknown || outcome == history.Refused || step == model.DeleteOriginal || w.random.IntN(12) == 0 {
 		w.own = slices.Delete(w.own, i, i+1)
 	}
+
 	return outcome
 }
 
@@ -76,6 +114,7 @@ func (w *writer) change(ctx context.Context, step model.ExchangeStep, id urn.ID)
 	if step == model.WriteOriginal {
 		in.Value = fmt.Sprintf("%s%d", w.sender.name, w.values.Add(1))
 	}
+
 	s, data := w.sender, workload.Encode(in.Value)
 	runner := s.onNode(w.random.Int(), s.admin)
 	var o objects.Object
@@ -89,29 +128,56 @@ func (w *writer) change(ctx context.Context, step model.ExchangeStep, id urn.ID)
 			_, err = tenancy.Project.Call(ctx, runner, tenancy.ProjectInput{ID: s.outgoing, ObjectID: id})
 		case step == model.UnprojectOriginal:
 			_, err = tenancy.Unproject.Call(ctx, runner, tenancy.UnprojectInput{ID: s.outgoing, ObjectID: id})
+		case step == model.PurgeOriginal:
+			_, err = lifecycle.Purge.Call(ctx, runner, lifecycle.PurgeInput{ID: id})
 		default:
 			_, err = objects.Delete.Call(ctx, runner, objects.DeleteInput{ID: id})
 		}
 		return model.ExchangeOutput{Object: string(o.ID), Version: o.Version}, err
 	})
+
 	return o.ID, outcome
 }
 
-// read lists the newest copies at the receiver, or gets one that was listed before.
+// read lists the newest copies at the receiver, or reads one that was listed before, its versions or one of its files.
 func (d *direction) read(ctx context.Context, client int, r *rand.Rand) history.Outcome {
-	runner, id := d.receiver.onNode(r.Int(), d.receiver.member), d.pick(r)
-	return d.history.Do(ctx, client, model.ExchangeInput{Step: model.ReadCopies}, func(ctx context.Context) (model.ExchangeOutput, error) {
-		if id == "" {
-			page, err := objects.List.Call(ctx, runner, objects.ListInput{Type: d.sender.sends, Order: "-created_at", Paging: op.Paging{Limit: newest}})
+	runner, c := d.receiver.onNode(r.Int(), d.receiver.member), d.pick(r)
+	in := model.ExchangeInput{Step: model.ReadCopies}
+
+	return d.history.Do(ctx, client, in, func(ctx context.Context) (model.ExchangeOutput, error) {
+		switch choice := r.IntN(3); {
+		case c.id == "":
+			list := objects.ListInput{Type: d.sender.sends, Order: "-created_at", Paging: op.Paging{Limit: newest}}
+			page, err := objects.List.Call(ctx, runner, list)
 			d.remember(page.Items)
 			return model.ExchangeOutput{Copies: copies(page.Items...)}, err
+		case choice == 0:
+			return readVersions(ctx, runner, c)
+		case choice == 1:
+			return readFile(ctx, runner, c, randomKey(r))
 		}
-		o, err := objects.Get.Call(ctx, runner, objects.GetInput{ID: id})
+
+		o, err := objects.Get.Call(ctx, runner, objects.GetInput{ID: c.id})
 		if err != nil {
 			return model.ExchangeOutput{}, err
 		}
+
 		return model.ExchangeOutput{Copies: copies(o)}, nil
 	})
+}
+
+// readVersions returns the versions of a copy that have content.
+func readVersions(ctx context.Context, r op.Runner, c imported) (out model.ExchangeOutput, _ error) {
+	page, err := objects.Versions.Call(ctx, r, objects.VersionsInput{ID: c.id})
+
+	for _, v := range page.Items {
+		if v.Data != nil {
+			version := model.Copy{Object: c.origin, Version: v.OriginVersion, Value: workload.Decode(v.Data)}
+			out.Versions = append(out.Versions, version)
+		}
+	}
+
+	return out, err
 }
 
 // await waits for at most one lease until the receiver shows a version of a recent object.
@@ -128,13 +194,13 @@ func (d *direction) await(ctx context.Context, id urn.ID, version uint64) {
 }
 
 // pick returns an import to get, most often a recent one; empty for a list.
-func (d *direction) pick(r *rand.Rand) urn.ID {
+func (d *direction) pick(r *rand.Rand) imported {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	n := len(d.imports)
 	switch choice := r.IntN(4); {
 	case n == 0 || choice == 0:
-		return ""
+		return imported{}
 	case choice == 1:
 		return d.imports[r.IntN(n)]
 	}
@@ -146,7 +212,8 @@ func (d *direction) remember(imports []objects.Object) {
 	defer d.mu.Unlock()
 	for _, o := range imports {
 		if !d.known[o.ID] {
-			d.known[o.ID], d.imports = true, append(d.imports, o.ID)
+			d.known[o.ID] = true
+			d.imports = append(d.imports, imported{id: o.ID, origin: o.Origin.ObjectID})
 		}
 	}
 }

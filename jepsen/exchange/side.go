@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/connector"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/org"
 	"github.com/weir-store/weir/core/urn"
@@ -59,6 +60,11 @@ func Connect(ctx context.Context, clusters [2]*workload.Cluster) (*Workload, err
 }
 
 func (s *side) createOrg(ctx context.Context) (err error) {
+	sealing := system.ConfigureInput{SealContent: new(true), KeyringCopied: true} // for purges
+	if _, err := system.Configure.Call(ctx, s.onNode(0, s.Root), sealing); err != nil {
+		return err
+	}
+
 	s.adminID, s.memberID = urn.Make(urn.PrefixUser, 1, 0, [8]byte{}), urn.Make(urn.PrefixUser, 2, 0, [8]byte{})
 	if s.admin, err = s.User(ctx, s.adminID); err != nil {
 		return err
@@ -79,6 +85,8 @@ func (s *side) createOrg(ctx context.Context) (err error) {
 func pair(ctx context.Context, a, b *side) error {
 	var invited connector.Invitation
 	terms := connector.TermsInput{Send: []string{a.sends}, Receive: []string{b.sends}, LeaseSeconds: uint64(Lease / time.Second)}
+	terms.Files = new(true)
+
 	err := a.insist(ctx, a.admin, func(ctx context.Context, r op.Runner) (err error) {
 		invited, err = connector.Invite.Call(ctx, r, connector.InviteInput{OrgID: a.org, TermsInput: terms, AllowInternal: true})
 		return err

@@ -20,9 +20,12 @@ const (
 	ProjectOriginal   ExchangeStep = "project"
 	UnprojectOriginal ExchangeStep = "unproject"
 	DeleteOriginal    ExchangeStep = "delete"
+	PurgeOriginal     ExchangeStep = "purge"
+	PutFile           ExchangeStep = "put-file"
+	DeleteFile        ExchangeStep = "delete-file"
 )
 
-// ReadCopies is a get or a list at the receiver.
+// ReadCopies is a get, a list, a list of versions or a download at the receiver.
 const ReadCopies ExchangeStep = "read"
 
 // Calls of operators, which concern all objects.
@@ -38,7 +41,9 @@ type ExchangeInput struct {
 	Step ExchangeStep `json:"step"`
 	// Object is the id of an object at the sender; empty for a write that creates one.
 	Object string `json:"object,omitempty"`
-	// Value is the content of a write. It is unique within a history.
+	// Key is the key of a file of the object.
+	Key string `json:"key,omitempty"`
+	// Value is the content of a write, or the digest of an upload. It is unique within a history.
 	Value string `json:"value,omitempty"`
 	// AtSender reports whether an operator calls the sender, and not the receiver.
 	AtSender bool `json:"at_sender,omitempty"`
@@ -51,11 +56,34 @@ type Copy struct {
 	Value   string `json:"value"`
 }
 
-// ExchangeOutput contains the object and version that a write created, or the copies that a read returned.
+// FileCopy is a file as the receiver serves it. Object is the origin of its parent, and Digest that of its bytes.
+type FileCopy struct {
+	Object string `json:"object"`
+	Key    string `json:"key"`
+	Digest string `json:"digest"`
+}
+
+// ExchangeOutput contains the object and version that a write created, or the content that a read returned.
 type ExchangeOutput struct {
 	Object  string `json:"object,omitempty"`
 	Version uint64 `json:"version,omitempty"`
 	Copies  []Copy `json:"copies,omitempty"`
+	// Versions are the readable versions of one copy.
+	Versions []Copy     `json:"versions,omitempty"`
+	Files    []FileCopy `json:"files,omitempty"`
+}
+
+// objects returns the origins of which a read has returned any content.
+func (o ExchangeOutput) objects() (origins []string) {
+	for _, c := range slices.Concat(o.Copies, o.Versions) {
+		origins = append(origins, c.Object)
+	}
+
+	for _, f := range o.Files {
+		origins = append(origins, f.Object)
+	}
+
+	return slices.Compact(origins)
 }
 
 // ExchangeOperation is a recorded call.
@@ -73,8 +101,8 @@ type original struct {
 	withdrawn int64
 }
 
-// Exchange is the model of one direction of a connector: an object is visible at the receiver only
-// if it was projected at the sender at most one lease earlier.
+// Exchange is the model of one direction of a connector: an object and its files are visible at the
+// receiver only if it was projected at the sender at most one lease earlier.
 func Exchange(lease time.Duration) porcupine.Model {
 	return porcupine.Model{
 		Partition: byOriginal,
@@ -122,8 +150,8 @@ func byOriginal(ops []porcupine.Operation) (parts [][]porcupine.Operation) {
 	for _, o := range ops {
 		switch in := o.Input.(ExchangeInput); in.Step {
 		case ReadCopies:
-			for _, c := range o.Output.(result[ExchangeOutput]).Out.Copies {
-				o.Input = ExchangeInput{Step: ReadCopies, Object: c.Object}
+			for _, id := range o.Output.(result[ExchangeOutput]).Out.objects() {
+				o.Input = ExchangeInput{Step: ReadCopies, Object: id}
 				reads = append(reads, o)
 			}
 		case BackupCluster, RestoreCluster:
@@ -134,6 +162,7 @@ func byOriginal(ops []porcupine.Operation) (parts [][]porcupine.Operation) {
 			changes[in.Object] = append(changes[in.Object], o)
 		}
 	}
+
 	for _, part := range partition(func(in ExchangeInput) string { return in.Object })(reads) {
 		parts = append(parts, slices.Concat(part, changes[part[0].Input.(ExchangeInput).Object], common))
 	}
@@ -156,12 +185,15 @@ func writes(ops []ExchangeOperation) map[string]ExchangeOperation {
 func OnlyWritten(ops []ExchangeOperation) (wrong []string) {
 	written := writes(ops)
 	for _, o := range ops {
-		listed := map[string]bool{}
-		for _, c := range o.Output.Copies {
+		for _, c := range slices.Concat(o.Output.Copies, o.Output.Versions) {
 			w, ok := written[c.Value]
 			if !ok || cmp.Or(w.Input.Object, w.Output.Object) != c.Object || w.Call > o.Return || w.Outcome == history.OK && w.Output.Version != c.Version {
 				wrong = append(wrong, fmt.Sprintf("at %s, version %d of %s was %q, which was not written", since(o.Call), c.Version, c.Object, c.Value))
 			}
+		}
+
+		listed := map[string]bool{}
+		for _, c := range o.Output.Copies {
 			if listed[c.Object] {
 				wrong = append(wrong, fmt.Sprintf("at %s, %s had two copies", since(o.Call), c.Object))
 			}
@@ -225,7 +257,10 @@ func HiddenWhileSuspended(lease time.Duration) func([]ExchangeOperation) []strin
 					until = min(until, o.Call)
 				}
 			}
-			visible := func(o ExchangeOperation) bool { return len(o.Output.Copies) > 0 && o.Call > from && o.Return < until }
+
+			visible := func(o ExchangeOperation) bool {
+				return o.Call > from && o.Return < until && len(o.Output.objects()) > 0
+			}
 			if i := slices.IndexFunc(ops, visible); i >= 0 {
 				wrong = append(wrong, fmt.Sprintf("copies were visible at %s, after the %s at %s", since(ops[i].Call), s.Input.Step, since(s.Return)))
 			}

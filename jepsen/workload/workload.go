@@ -63,6 +63,9 @@ type Result struct {
 	// Undos and Merges are the numbers of transfers that a bank has undone, and merged from branches.
 	Undos  int `json:"undos,omitempty"`
 	Merges int `json:"merges,omitempty"`
+	// Downloads and Purges are the numbers of files that were read at a partner, and of purged originals.
+	Downloads int `json:"downloads,omitempty"`
+	Purges    int `json:"purges,omitempty"`
 	// Wrong contains contradictions to the audit trail and violations of exact rules.
 	Wrong []string `json:"wrong,omitempty"`
 	// Timeline counts the operations in each second of the run.
