@@ -44,7 +44,8 @@ var Detach = op.NewCommand(Ops, op.Spec[op.Nothing, Detached]{
 	}
 	batch := state.Take(notClosed.Under(tx), detachBatch)
 	for _, c := range batch {
-		if !c.End.Purged.Local && !c.destroyImports(tx) {
+		// No statement follows, so this need not wait for the removal of the bytes.
+		if !c.End.Purged.Local && c.destroyImports(tx) == tx.Time() {
 			return Detached{More: true}, nil
 		}
 

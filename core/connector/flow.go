@@ -101,6 +101,8 @@ type Incoming struct {
 	Denied bool `cbor:"7,keyasint,omitempty"`
 	// Destroyed is the origin of the last import that the purge of the ended connector has destroyed.
 	Destroyed urn.ID `cbor:"8,keyasint,omitempty"`
+	// FilesDestroyedAt is when it has reached the last file so far.
+	FilesDestroyedAt state.Time `cbor:"9,keyasint,omitempty"`
 }
 
 // Counts are numbers of items by outcome or reason.

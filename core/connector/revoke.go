@@ -129,16 +129,19 @@ func (c *Row) due() state.Time {
 
 // Wiring contains the callbacks of this package; see state.Wiring.
 type Wiring struct {
-	// DestroyImports destroys the next keys and files of the imports of an ended connector, and reports whether none
-	// is left.
-	DestroyImports func(tx *op.Tx, c *Row) bool
+	// DestroyImports destroys the next keys and files of the imports of an ended connector. It returns the time of the
+	// next step; 0 if none is left.
+	DestroyImports func(tx *op.Tx, c *Row) (next state.Time)
 }
 
-// destroyImports does the next step of the purge of an ended connector, and reports whether that is complete.
-func (c *Row) destroyImports(tx *op.Tx) bool {
+// destroyImports does a step of the purge of an ended connector, and returns the time of the next one; 0 for none.
+func (c *Row) destroyImports(tx *op.Tx) (next state.Time) {
 	objects.DestroyContentKey(tx, c.KeyRef)
+	if !feature.PartnerRecords.Enabled(tx) {
+		return 0
+	}
 
-	return !feature.PartnerRecords.Enabled(tx) || state.Wired[Wiring](tx).DestroyImports(tx, c)
+	return state.Wired[Wiring](tx).DestroyImports(tx, c)
 }
 
 // A pairing expires; an ended connector is purged at once, and closed later.
@@ -149,8 +152,8 @@ var _ = op.NewDeadline(Ops, op.Deadline{Kind: deadlineKind, Handle: func(tx *op.
 	case !c.Ended():
 		endHere(tx, c, "expire", Rejected, wire.ReasonPolicy)
 	case !c.End.Purged.Local:
-		if !c.destroyImports(tx) {
-			deadline.Set(tx, deadlineKind, id, tx.Time())
+		if next := c.destroyImports(tx); next != 0 {
+			deadline.Set(tx, deadlineKind, id, next)
 			return nil
 		}
 

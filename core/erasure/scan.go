@@ -113,6 +113,7 @@ func (s Scan) Next(v *op.View, e *Row) (in *StepInput, next Scan, idle bool) {
 		}
 		if s.object == "" {
 			in.Done, in.Held, in.HeldScopes = true, s.held, privateScopesOf(v.Now, v.Time, e.SubjectID).countHeld(s.heldHomes)
+			in.Copies = feature.PartnerRecords.Enabled(v.Now)
 			s.held, s.heldHomes = 0, nil
 			idle = len(in.Objects) == 0 && e.isHeld() && in.Held == e.HeldObjects && in.HeldScopes == e.HeldScopes
 		}

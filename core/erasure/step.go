@@ -32,6 +32,8 @@ type StepInput struct {
 	Done       bool     `json:"done,omitempty" doc:"whether the search of the step has reached its end"`
 	Held       uint64   `json:"held,omitempty" doc:"with done: the number of objects or entries that holds protect"`
 	HeldScopes uint64   `json:"held_scopes,omitempty" op:"schema=2,since=12" doc:"with done in the step objects: the number of private scopes that holds protect"`
+
+	Copies bool `json:"copies,omitempty" op:"schema=3,since=13" doc:"whether the search has looked for partners' copies"`
 }
 
 // Progress is the result of a batch.
@@ -46,7 +48,7 @@ var final = op.Final(fault.Reason("erasure-final", "erased data cannot be restor
 var Step = op.NewCommand(Ops, op.Spec[StepInput, Progress]{
 	Name:    "step",
 	Since:   feature.Erasures,
-	Schema:  2,
+	Schema:  3,
 	Summary: "Run one batch of the current step of an erasure.",
 	Access:  op.Internal(Entity),
 	Example: StepInput{ID: example.ID, Step: StepArchive},
@@ -204,7 +206,7 @@ func (e *Row) eraseObjects(tx *op.Tx, in *StepInput) (complete bool, _ error) {
 		e.HeldObjects, e.HeldScopes = in.Held, in.HeldScopes
 		if outdated := e.refreshHolds(tx); !outdated && !e.isHeld() {
 			e.PurgedAt = tx.Time()
-			e.KnowsCopies = feature.PartnerRecords.Enabled(tx)
+			e.KnowsCopies = in.Copies
 			e.advance(tx, StepRecords, Running, fault.Member{Name: "objects", Value: e.Counts.Objects})
 		}
 	}

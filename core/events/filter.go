@@ -110,7 +110,7 @@ func InScope(v *op.View, e *Event, scope urn.ID) (shared bool) {
 		return false
 	case e.OrgID == scope:
 		return true
-	case e.Number > 0 && importedInto(v, e, scope):
+	case importedInto(v, e, scope):
 		return true
 	case e.Number == 0 && grantedTo(v, e, scope) && seesGrant(v, e, scope):
 		return true

@@ -89,7 +89,7 @@ func PutImport(tx *op.Tx, in Import) (*Header, *fault.Fault) {
 			return nil, f
 		}
 
-		if replaced || c.Effect == change.Restore {
+		if replaced || in.Restarts || c.Effect == change.Restore {
 			since = h.Version + 1
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects/blob"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/federation/protocol"
 )
@@ -33,8 +34,8 @@ type fileLane struct {
 // repetition is an item that was handed to the data lane.
 type repetition struct {
 	receipt uint64
-	// isClosed reports that the partner has not taken the bytes.
-	isClosed bool
+	// version is the version of the file at that time; 0 if it might not leave.
+	version uint64
 }
 
 // outgoingFile is a file during its turn. content is nil if it may not leave.
@@ -75,7 +76,7 @@ func (f *fileLane) step(ctx context.Context) (*call, bool, error) {
 	case f.current == nil:
 		return c, false, nil
 	case f.current.content == nil:
-		return c, true, f.repeatItem(c, true)
+		return c, true, f.repeatItem(c)
 	}
 
 	return c, true, f.send(ctx, c)
@@ -140,10 +141,13 @@ func (f *fileLane) send(ctx context.Context, c *call) error {
 
 	switch {
 	case answer.Closed || answer.Offset == o.content.Size:
-		return f.repeatItem(c, answer.Closed)
+		return f.repeatItem(c)
 	case answer.Offset < 0 || answer.Offset > o.content.Size || answer.Offset == o.offset:
 		f.current = nil
 		return protocol.ErrAnswer
+	case answer.Offset < o.offset: // the pause keeps a partner that forgets all the time from using the whole link
+		o.offset = answer.Offset
+		return fault.New(fault.DependencyUnavailable, "the partner has lost bytes of the file %s", o.FileID)
 	}
 
 	o.offset = answer.Offset
@@ -178,18 +182,19 @@ func (f *fileLane) read(o *outgoingFile) ([]byte, error) {
 
 // repeatItem hands the current file to the data lane. If the item did not help the last time, it returns an error, so
 // that the lane pauses.
-func (f *fileLane) repeatItem(c *call, isClosed bool) error {
+func (f *fileLane) repeatItem(c *call) error {
 	o := f.current
-	wasClosed := f.repeated[o.FileID].isClosed
+	last, isKnown := f.repeated[o.FileID]
+	next := repetition{receipt: o.Receipt, version: state.OrZero(o.content, o.content != nil).Version}
 
 	f.current = nil
-	f.repeated[o.FileID] = repetition{receipt: o.Receipt, isClosed: isClosed}
+	f.repeated[o.FileID] = next
 	if q := f.queue.Load(); q != nil {
 		q.offer(c.at, false, o.FileID)
 		f.work.send()
 	}
 
-	if isClosed && wasClosed {
+	if isKnown && last.version == next.version {
 		return fault.New(fault.DependencyUnavailable, "the partner does not take the bytes of the file %s now", o.FileID)
 	}
 

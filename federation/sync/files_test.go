@@ -2,12 +2,14 @@ package sync
 
 import (
 	"bytes"
+	"crypto/sha256"
 	"fmt"
 	"io"
 	"maps"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/weir-store/weir/core/connector"
 	"github.com/weir-store/weir/core/connector/exchange"
@@ -317,5 +319,96 @@ func TestRedactionOfFiles(t *testing.T) {
 		if strings.Contains(versions, "planted") || !slices.Contains(file.Redacted, "*") {
 			t.Errorf("the file has the versions %s and the mark %q", versions, file.Redacted)
 		}
+	})
+}
+
+func TestConcurrentTransfersStayWithinTheQuota(t *testing.T) {
+	t.Parallel()
+
+	inBothModes(t, withFiles, func(t *testing.T, s *sending) {
+		b := s.Other
+		content := large(2)
+		limits := []doc{{"metric": "stored_bytes", "limit": len(content) + 10}}
+		b.Store.Call(b.Store.Admin(), "plan.set", doc{"name": "small", "currency": "EUR", "limits": limits})
+		b.Store.Call(b.Store.Admin(), "subscription.set", doc{"id": b.OrgID, "plan": "small"})
+
+		id := s.Share("patient", `{}`)
+		files := []urn.ID{s.put(id, "a", content), s.put(id, "b", content)}
+		s.untilBytes()
+
+		first := wire.ChunkRequest{SHA256: fmt.Sprintf("%x", sha256.Sum256([]byte(content)))}
+		first.Data = []byte(content[:wire.MaxChunk])
+
+		var admitted []*exchange.Chunk
+		var bodies blob.Bodies
+		err := b.Store.Gateway.Leading(t.Context(), func(v *op.View) error {
+			bodies = op.UseIn[blob.Bodies](v)
+			for _, file := range files {
+				first.ObjectID = string(file)
+				_, chunk, err := exchange.CheckChunk(v, b.Row(), &first)
+				if err != nil {
+					return err
+				}
+
+				admitted = append(admitted, chunk)
+			}
+
+			return nil
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		for i, chunk := range admitted {
+			part, err := bodies.Append(t.Context(), chunk.End, first.Data)
+			if err == nil {
+				in := blob.RecordInput{ID: chunk.UploadID, Body: part}
+				_, err = blob.Record.Call(t.Context(), b.Store.Gateway.System(), in)
+			}
+
+			if (err == nil) != (i == 0) {
+				t.Errorf("the transfer %d starts with the error %v", i, err)
+			}
+		}
+	})
+}
+
+func TestLanePausesIfThePartnerAsksAgain(t *testing.T) {
+	t.Parallel()
+
+	inBothModes(t, withFiles, func(t *testing.T, s *sending) {
+		id := s.Share("patient", `{}`)
+		s.put(id, "scan", "bytes")
+		s.untilBytes()
+		s.stepFiles()
+
+		// The transfer expires before the item is repeated.
+		s.Other.Store.Clock.Advance(21 * time.Hour)
+		s.Other.Store.RunDeadlines("")
+		s.untilBytes()
+
+		if _, _, err := s.files.step(t.Context()); err == nil {
+			t.Error("the lane repeats the item again without a pause")
+		}
+
+		s.wantFiles(id, map[string]string{"scan": "bytes"})
+	})
+}
+
+func TestLinksToFilesOfCopiesAreShort(t *testing.T) {
+	t.Parallel()
+
+	inBothModes(t, withFiles, func(t *testing.T, s *sending) {
+		id := s.Share("patient", `{}`)
+		s.put(id, "scan", "bytes")
+		s.settle()
+
+		in := blob.LinkInput{ID: s.Other.Imports()[id].ID, Key: "scan", ExpiresIn: 604800}
+		link := testkit.Must(s.Other, blob.Link.Call, in)
+		s.Other.View(func(v *op.View) {
+			if link.ExpiresAt > v.Time+5*state.Minute {
+				t.Errorf("the link lasts from %s to %s", v.Time, link.ExpiresAt)
+			}
+		})
 	})
 }

@@ -146,7 +146,7 @@ func TestCopiesOfAnEarlierLevelGetTheirOwnKeys(t *testing.T) {
 func (s *sending) patient(id urn.ID) (object urn.ID, user op.Runner) {
 	s.t.Helper()
 
-	user := connectors.Member(s.Side, id, tenancy.Editor)
+	user = connectors.Member(s.Side, id, tenancy.Editor)
 	scope := s.Row().OutgoingScopeID()
 	do(s.t, s.Side, "scope.add_member", doc{"id": scope, "principal_id": id, "role": "editor"})
 	created := testkit.Call(s.t, user, op.Call{Op: "object.create"}, doc{"type": "patient", "data": doc{}})

@@ -158,7 +158,9 @@ func wantedTexts(want string) (texts []string) {
 func runAndCheck(t *testing.T, page, checks string, environment ...string) string {
 	t.Helper()
 	out := runEdited(t, page, checks, func(script string) string { return script }, environment...)
-	if found := printedFinding.FindAllString(out, -1); found != nil {
+
+	isNotice := func(line string) bool { return strings.HasSuffix(line, "(sent-to-partner)") } // it reports no mistake
+	if found := slices.DeleteFunc(printedFinding.FindAllString(out, -1), isNotice); len(found) > 0 {
 		t.Errorf("the commands of %s have findings, want none:\n%s", page, strings.Join(found, "\n"))
 	}
 

@@ -97,7 +97,7 @@ func scopesOf(v state.View, e *events.Event) []urn.ID {
 
 	switch {
 	case e.Entry.Entity != op.EntityObject:
-	case e.Number == 0:
+	case e.Number == 0 && !isPurgeOfImport(v, e):
 		scopes = slices.AppendSeq(scopes, tenancy.SharedInto(v, e.Shared()))
 		scopes = append(scopes, grants.NamedScopes(v, e.SharedType(v))...)
 	default:
@@ -110,6 +110,17 @@ func scopesOf(v state.View, e *events.Event) []urn.ID {
 		}
 	}
 	return scopes
+}
+
+// isPurgeOfImport reports whether an event without a receipt ends an import. Other changes of imports have receipts.
+func isPurgeOfImport(v state.View, e *events.Event) bool {
+	if e.Entry.Action != "delete" && e.Entry.Action != objects.ActionPurge {
+		return false
+	}
+
+	h, ok := objects.Find(v, e.TargetID)
+
+	return ok && h.IsImport()
 }
 
 func ruleSource(v *op.View, r *rule.Rule, e *events.Event) source {

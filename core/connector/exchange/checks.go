@@ -29,7 +29,7 @@ func (s *sealer) check(item *wire.Item, row *Import, data []byte) (pointer strin
 	}
 
 	all := contract.Applying(s.v, typ, s.connector.OrgID)
-	_, f := contract.Enforce(op.UseIn[contract.Validator](s.v), all, data, &s.budget)
+	_, f := contract.Enforce(op.UseIn[contract.Validator](s.v), all, data, new(contract.Budget))
 	if f == nil || len(f.Items) == 0 {
 		return "", f != nil
 	}

@@ -11,9 +11,6 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
-// maxStarted limits the transfers of a connector that have bytes, and no file yet.
-const maxStarted = wire.MaxItems
-
 // Chunk is the next part of a transfer.
 type Chunk struct {
 	UploadID urn.ID
@@ -54,7 +51,7 @@ func CheckChunk(v *op.View, c *connector.Row, in *wire.ChunkRequest) (wire.Chunk
 		const why = "a chunk ends within its file, and has at least %d bytes unless it is the last one"
 
 		return closed, nil, fault.New(fault.MalformedRequest, why, wire.MinChunk)
-	case t.Offset == 0 && !mayStart(v, c, t):
+	case t.Offset == 0 && !t.MayStart(v, v.Time):
 		return closed, nil, nil
 	}
 
@@ -65,16 +62,4 @@ func CheckChunk(v *op.View, c *connector.Row, in *wire.ChunkRequest) (wire.Chunk
 	}
 
 	return answer, &Chunk{UploadID: t.ID, End: end}, nil
-}
-
-// mayStart reports whether the quota has room for a transfer beside the started ones, which it does not count yet.
-func mayStart(v *op.View, c *connector.Row, t *blob.Transfer) bool {
-	started := state.Take(blob.StartedTransfers(v, c.PrincipalID()), maxStarted)
-
-	var reserved int64
-	for _, other := range started {
-		reserved += other.Length
-	}
-
-	return len(started) < maxStarted && fits(v, v.Time, t.ParentID, t.Length, reserved)
 }

@@ -18,6 +18,8 @@ type clearing struct {
 	ObjectID urn.ID `cbor:"1,keyasint"`
 	// FileID is the last file that is done.
 	FileID urn.ID `cbor:"2,keyasint,omitempty"`
+	// IsAwaited reports that the object was sent again, and put off. A comparison then gets it.
+	IsAwaited bool `cbor:"3,keyasint,omitempty"`
 }
 
 var clearings = state.TableOn(
@@ -34,8 +36,24 @@ func startClearing(tx *op.Tx, id urn.ID) {
 	}
 }
 
-// isClearing reports whether an import still has files from before its withdrawal.
-func isClearing(v state.View, id urn.ID) bool { return clearings.Has(v, clearings.Key(id)) }
+// finishClearing does a step for an import that is sent again, and reports whether none of its earlier files is left.
+// The batch must not wait for further steps, because it can have withdrawals.
+func (r *receiver) finishClearing(id urn.ID) bool {
+	c, ok := clearings.Find(r.tx, id)
+	if !ok {
+		return true
+	}
+
+	if !r.hasWritten(id) && c.advance(r.tx) { // see checkUnwritten
+		clearings.Delete(r.tx.Tx, clearings.Key(id))
+		return true
+	}
+
+	c.IsAwaited = true
+	clearings.Put(r.tx.Tx, c)
+
+	return false
+}
 
 var _ = op.NewDeadline(Ops, op.Deadline{Kind: clearingKind, Handle: func(tx *op.Tx, id string) error {
 	c, ok := clearings.Find(tx, urn.ID(id))
@@ -43,6 +61,11 @@ var _ = op.NewDeadline(Ops, op.Deadline{Kind: clearingKind, Handle: func(tx *op.
 	case !ok:
 	case c.advance(tx):
 		clearings.Delete(tx.Tx, clearings.Key(c.ObjectID))
+		if c.IsAwaited {
+			h, _ := objects.Find(tx, c.ObjectID)
+			sender, _ := connector.Find(tx, h.ConnectorID())
+			sender.AskToCompare(tx)
+		}
 	default:
 		clearings.Put(tx.Tx, c)
 		deadline.Set(tx, clearingKind, id, tx.Time())
@@ -104,29 +127,43 @@ func dropFile(tx *op.Tx, id urn.ID) {
 }
 
 // DestroyImports is connector.Wiring.DestroyImports.
-func DestroyImports(tx *op.Tx, c *connector.Row) (done bool) {
+func DestroyImports(tx *op.Tx, c *connector.Row) (next state.Time) {
 	f := connector.FlowOf(tx, c.ID)
+	isComplete := destroyNext(tx, f)
+	f.Save(tx)
+
+	switch {
+	case !isComplete:
+		return tx.Time()
+	case !lifecycle.Removed(tx, f.In.FilesDestroyedAt): // that destroys the keys of the bytes
+		return tx.Time() + state.Second
+	}
+
+	return 0
+}
+
+// destroyNext destroys the next imports of a connector, and reports whether none is left.
+func destroyNext(tx *op.Tx, f *connector.Flow) bool {
 	hasRoom := stepRoom(tx)
 
 	for hasRoom() {
-		row, ok := state.First(importsAfter(tx, c.ID, f.In.Destroyed))
-		if done = !ok; done {
-			break
+		row, ok := state.First(importsAfter(tx, f.ID, f.In.Destroyed))
+		if !ok {
+			return true
 		}
 
 		if row.ParentID != "" {
 			dropFile(tx, row.ObjectID)
-		} else if !row.Withdrawn {
+			f.In.FilesDestroyedAt = tx.Time()
+		} else {
 			objects.DestroyContentKey(tx, string(row.ObjectID))
 			if !blob.CancelTransfers(tx, row.ObjectID, hasRoom) {
-				break
+				return false
 			}
 		}
 
 		f.In.Destroyed = row.OriginID
 	}
 
-	f.Save(tx)
-
-	return done
+	return false
 }

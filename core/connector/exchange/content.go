@@ -3,13 +3,16 @@ package exchange
 import (
 	"crypto/sha256"
 	"encoding/hex"
+	"slices"
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/connector/wire"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules/redaction"
 	"github.com/weir-store/weir/core/slicesx"
+	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -80,6 +83,27 @@ type Redacted struct {
 }
 
 func digestOf(mask *redaction.Mask) op.Digest { return sha256.Sum256([]byte(mask.Encode())) }
+
+// nameOf returns the text by which the partner notices that other fields of an object are hidden now; empty if it has
+// no use for one. The key is the ID of the share, which the partner never gets, so it cannot test guesses of the paths.
+func (s *Selection) nameOf(mask *redaction.Mask, h *objects.Header) wire.Text {
+	if mask == nil || !feature.PartnerRecords.Enabled(s.view) {
+		return ""
+	}
+
+	if s.namesMasks == nil {
+		s.namesMasks = new(slices.Contains(s.connector.PartnerExtensions(s.view), wire.ExtensionPurge))
+	}
+
+	if !*s.namesMasks {
+		return ""
+	}
+
+	share, _ := tenancy.Projected(s.view, s.connector.OutgoingScopeID(), h.Granting(s.view).ID)
+	sum := canon.HMAC([]byte(share.ID), []byte(mask.Encode()))
+
+	return wire.Text(hex.EncodeToString(sum[:8]))
+}
 
 // Complete sets CommitInput.Redacted.
 func (s *Selection) Complete(in *CommitInput) {

@@ -36,6 +36,8 @@ type Import struct {
 	Purged bool `cbor:"12,keyasint,omitempty"`
 	// Outdated reports that a later version was not stored.
 	Outdated bool `cbor:"13,keyasint,omitempty"`
+	// Mask is the partner's name for the set of hidden fields, if it has sent one.
+	Mask wire.Text `cbor:"14,keyasint,omitempty"`
 }
 
 func importKey(id, origin urn.ID) key.Key { return state.Key(key.ConnectorImport, id, origin) }
@@ -93,13 +95,18 @@ func (i *Import) isNewerThan(item *wire.Item, epoch uint64) bool {
 
 // supersedes reports whether an item adds nothing to the import.
 func (i *Import) supersedes(v state.View, c *connector.Row, item *wire.Item, epoch uint64) bool {
-	return i.isNewerThan(item, epoch) || (i.has(item) && !i.Outdated && i.held(v, c))
+	isNarrowed := feature.PartnerRecords.Enabled(v) && i.isNarrowedBy(item)
+
+	return i.isNewerThan(item, epoch) || (i.has(item) && !i.Outdated && !isNarrowed && i.held(v, c))
 }
 
 // isNarrowedBy reports whether an item shows that the partner has begun to hide fields, or hides other ones. That
 // withdraws the earlier versions, which have them.
 func (i *Import) isNarrowedBy(item *wire.Item) bool {
-	return item.Redacted && !i.Withdrawn && (!i.Redacted || (i.Version == item.Version && !i.has(item)))
+	hasOtherMask := i.Mask != "" && item.Mask != "" && i.Mask != item.Mask
+	hasOtherContent := i.Version == item.Version && !i.has(item)
+
+	return item.Redacted && !i.Withdrawn && (!i.Redacted || hasOtherMask || hasOtherContent)
 }
 
 // importOf returns the row of an import. The header of a file must come from objects.Find.

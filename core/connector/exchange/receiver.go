@@ -8,7 +8,6 @@ import (
 
 	"github.com/weir-store/weir/core/connector"
 	"github.com/weir-store/weir/core/connector/wire"
-	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/objects"
@@ -173,9 +172,8 @@ func (r *receiver) store(item *wire.Item, content *Sealed) (none wire.Exception,
 		return rejected(wire.CodeDeniedByRule), nil
 	}
 
-	if known && row.Withdrawn && isClearing(r.tx, row.ObjectID) {
-		f := fault.New(fault.RateLimited, "the files of a withdrawn object are still being removed")
-		return none, f.With(MemberWait, uint64(1))
+	if known && row.Withdrawn && !r.finishClearing(row.ObjectID) {
+		return unchanged(wire.CodeClearing), nil
 	}
 
 	h, f := objects.PutImport(r.tx, *next)
@@ -238,11 +236,16 @@ func (r *receiver) stored(item *wire.Item, action string, h *objects.Header) {
 		r.flow.In.Imports++
 	}
 
-	r.write(item, action, h, &Import{
+	row := &Import{
 		ConnectorID: r.connector.ID, OriginID: urn.ID(item.ObjectID), ObjectID: h.ID, ParentID: h.ParentID,
 		Version: item.Version, Commitment: commitmentOf(item), Epoch: r.epoch, Redacted: item.Redacted,
 		KeyRef: laterKey(r.connector),
-	})
+	}
+	if feature.PartnerRecords.Enabled(r.tx) {
+		row.Mask = item.Mask
+	}
+
+	r.write(item, action, h, row)
 }
 
 // keepBack follows an item that was not applied. The copy must not look current then, nor show a field that the partner

@@ -4,10 +4,6 @@ import (
 	"github.com/weir-store/weir/core/connector/wire"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/blob"
-	"github.com/weir-store/weir/core/rules/quota"
-	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
-	"github.com/weir-store/weir/core/urn"
 )
 
 // storeFile applies a version of a file if its bytes are stored, and otherwise asks for them.
@@ -82,17 +78,11 @@ func (r *receiver) refusal(next *objects.Import, file *SealedFile) string {
 		return wire.CodeDigestMismatch
 	case file.Facts != nil && file.Verified == "": // no new bytes
 		return ""
-	case !fits(r.tx, r.tx.Time(), next.ParentID, file.Size, r.uploaded):
+	case !blob.FitsImport(r.tx, r.tx.Time(), next.ParentID, file.Size, r.uploaded):
 		return wire.CodeQuotaExceeded
 	}
 
 	return ""
-}
-
-// fits reports whether an import can get a file of a size, in addition to bytes that its organization does not count
-// yet.
-func fits(v state.View, now state.Time, parent urn.ID, size, uncounted int64) bool {
-	return size <= system.LimitsOf(v).FileBytes && quota.CheckUpload(v, now, parent, size+uncounted) == nil
 }
 
 // attach stores a version of a file whose bytes the cluster had when the batch arrived. If an earlier item of the

@@ -9,12 +9,13 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/blob"
 	"github.com/weir-store/weir/core/objects/lifecycle"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
 
 // withdraw applies a withdrawal or a purge. Neither a hold nor a reference can prevent it.
 func (r *receiver) withdraw(item *wire.Item) (e wire.Exception, err error) {
-	if r.terms.Files {
+	if feature.PartnerRecords.Enabled(r.tx) { // a transfer outlasts the term files
 		blob.CancelTransfer(r.tx, r.connector.PrincipalID(), urn.ID(item.ObjectID))
 	}
 
@@ -40,11 +41,18 @@ func (r *receiver) withdraw(item *wire.Item) (e wire.Exception, err error) {
 	lifecycle.Erase(r.tx, h, byConnector(h))
 
 	// The log and backups have the versions that the shared key has sealed, even after they got their own.
-	if objects.HasContentKey(r.tx, r.connector.KeyRef) {
+	if objects.HasContentKey(r.tx, r.connector.KeyRef) || mayKeepBytes(r.tx, h) {
 		e.Code = wire.CodePurging
 	}
 
 	return e, nil
+}
+
+// mayKeepBytes reports whether files or transfers of a purged import may still have keys. The leader removes those.
+func mayKeepBytes(v state.View, h *objects.Header) bool {
+	_, hasFiles := state.First(objects.FilesAfter(v, h.ID, ""))
+
+	return (h.IsFile() || hasFiles || blob.HasTransfers(v, h.ID)) && !lifecycle.Removed(v, h.ErasedAt)
 }
 
 // remove withdraws an import that is not withdrawn yet, with its files.

@@ -11,7 +11,6 @@ import (
 	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/registry/contract"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -74,9 +73,8 @@ type sealer struct {
 	// shared is nil from feature.PartnerRecords.
 	shared *objects.ContentKey
 	// keys has the keys of the objects of earlier items. A withdrawal leaves an empty one.
-	keys   map[string]ownKey
-	budget contract.Budget
-	size   int
+	keys map[string]ownKey
+	size int
 }
 
 // ownKey is the key of an import, opened and wrapped.

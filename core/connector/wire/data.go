@@ -53,6 +53,8 @@ const (
 	CodeBytesMissing   = "bytes-missing"
 	CodeDigestMismatch = "digest-mismatch"
 	CodeQuotaExceeded  = "quota-exceeded"
+	// CodeClearing puts off an object until the files from before its withdrawal are removed.
+	CodeClearing = "clearing"
 )
 
 // Batch is the body of a batch statement.
@@ -65,6 +67,7 @@ type Batch struct {
 type Item struct {
 	Commitment string `json:"commitment,omitempty"`
 	Kind       string `json:"kind"`
+	Mask       Text   `json:"mask,omitempty"`
 	Number     uint64 `json:"number"`
 	ObjectID   string `json:"object_id"`
 	ParentID   Text   `json:"parent_id,omitempty"`

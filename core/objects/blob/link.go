@@ -72,7 +72,8 @@ var Link = op.NewQuery(Ops, op.Spec[LinkInput, FileLink]{
 	Summary: "Create a URL that downloads or uploads one file without an API key.",
 	Doc: "You need the level of the method: read for GET, write for PUT. Each use has your rights, so the link ends with your access, key or session. " +
 		"A link for GET gives the newest version only, and one for PUT cannot replace a file. The audit trail records each link with its expiry. " +
-		"If a rule denies you sharing, a link for GET lasts at most five minutes. A rule that denies the action file_link refuses new and existing links.",
+		"If a rule denies you sharing, or the file is a partner's, a link for GET lasts at most five minutes. " +
+		"A rule that denies the action file_link refuses new and existing links.",
 	Route:   "POST /v1/objects/{id}/file-links",
 	Access:  op.May(actionLink, op.Read, func(in LinkInput) op.Target { return op.Object(in.ID) }),
 	Faults:  writeFaults,
@@ -95,7 +96,7 @@ var Link = op.NewQuery(Ops, op.Spec[LinkInput, FileLink]{
 		return FileLink{}, err
 	}
 	lifetime := state.Time(cmp.Or(in.ExpiresIn, 3600)) * state.Second
-	if in.Method != methodPut && deniesSharing(v, target.ID) {
+	if in.Method != methodPut && (target.IsImport() || deniesSharing(v, target.ID)) {
 		lifetime = min(lifetime, unsharedLifetime)
 	}
 	c := &v.Caller

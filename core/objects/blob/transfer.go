@@ -9,7 +9,9 @@ import (
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/rules/quota"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy/growth"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
@@ -107,8 +109,33 @@ func (t *Transfer) Account(v state.View) growth.Account {
 	return growth.Account{Owner: growth.Creator(v, state.OrZero(objects.Find(v, t.ParentID)).OrgID)}
 }
 
+// FitsImport reports whether an import can get a file of a size, beside bytes that its organization does not count yet.
+func FitsImport(v state.View, now state.Time, parent urn.ID, size, uncounted int64) bool {
+	return size <= system.LimitsOf(v).FileBytes && quota.CheckUpload(v, now, parent, size+uncounted) == nil
+}
+
+// maxStarted limits the transfers of a connector that have bytes, and no file yet.
+const maxStarted = 256
+
+// MayStart reports whether the quota has room for the transfer beside the started ones, which it does not count yet.
+func (t *Transfer) MayStart(v state.View, now state.Time) bool {
+	started := state.Take(StartedTransfers(v, t.Payer), maxStarted)
+
+	var reserved int64
+	for _, other := range started {
+		state.Charge(v, state.RecordWork)
+		reserved += other.Length
+	}
+
+	return len(started) < maxStarted && FitsImport(v, now, t.ParentID, t.Length, reserved)
+}
+
 // advance stores the progress. A transfer expires only without progress, since its speed depends on the partner.
 func (t *Transfer) advance(tx *op.Tx, body *op.Stored) error {
+	if body.Offset == 0 && !t.MayStart(tx, tx.Time()) { // another one has started since the node checked
+		return op.NotFound()
+	}
+
 	t.ExpiresAt = tx.Time() + UploadLifetime
 	uploads.Put(tx.Tx, &t.upload)
 	deadline.Set(tx, expiry, string(t.ID), t.ExpiresAt)
