@@ -191,6 +191,8 @@ func describe(answer *http.Response) *op.Download {
 	h := answer.Header
 	disposition, parameters, _ := mime.ParseMediaType(h.Get("Content-Disposition")) // the name is optional
 	d := &op.Download{Name: parameters["filename"], ContentType: h.Get("Content-Type"), Size: answer.ContentLength, Inline: disposition == "inline"}
+	d.Outdated = h.Get(wire.HeaderOutdated) == "true"
+
 	if answer.StatusCode == http.StatusPartialContent {
 		_, whole, _ := strings.Cut(h.Get("Content-Range"), "/")
 		var err error

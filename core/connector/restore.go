@@ -13,6 +13,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -25,6 +26,11 @@ func SuspendRestored(tx *op.Tx, _ audit.BeginInput) error {
 			f.Out.restart(tx)
 			f.retry()
 		})
+
+		if feature.PartnerRecords.Enabled(tx) && tenancy.LeaseOf(tx, c.IncomingScopeID) > tx.Time() {
+			tenancy.SetLease(tx, c.IncomingScopeID, tx.Time()) // the backup may have copies that were purged since
+		}
+
 		switch {
 		case c.State == Invited:
 			endHere(tx, c, "reject", Rejected, wire.ReasonRestored)

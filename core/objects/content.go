@@ -118,6 +118,8 @@ func (x *Version) whyAbsent(v *op.View, visible op.JSON) error {
 	switch {
 	case visible != nil:
 		return nil
+	case x.isWithdrawn(v.Now):
+		return cmp.Or(CheckErased(v.Now, x.ObjectID), error(withdrawnVersion(x)))
 	case x.Origin == OriginImport || v.Sealer == nil:
 		return CheckErased(v.Now, x.ObjectID)
 	}

@@ -106,13 +106,20 @@ var Count = op.NewQuery(Ops, op.Spec[CountInput, Counted]{
 		return Counted{}, err
 	}
 
+	out, err := in.count(v)
+	out.Warning = in.list().WithLeaseWarning(v, out.Warning)
+
+	return out, err
+})
+
+func (in *CountInput) count(v *op.View) (Counted, error) {
 	list := *in.list()
 	if _, f := list.zone(v); f != nil && in.GroupBy == "" && !search.CallsTime(in.Filter+in.Min+in.Max) {
 		list.TimeZone = "" // the zone has no effect, so any text is valid
 	}
 
 	if in.Where != (Where{}) || in.GroupBy != "" || in.hasMeasures() {
-		return countByData(v, &list, &in)
+		return countByData(v, &list, in)
 	}
 
 	out, err := countPlain(v, list)
@@ -125,7 +132,7 @@ var Count = op.NewQuery(Ops, op.Spec[CountInput, Counted]{
 	out.Warning = cmp.Or(out.Warning, e.warning)
 
 	return out, err
-})
+}
 
 // countPlain returns the length of a list that does not look at the data of objects. It loads nothing into the
 // cache, and walks the indexes of the sources that are not there.

@@ -200,6 +200,11 @@ func (x *Version) isWithdrawn(v state.View) bool {
 	return ok && x.Number <= t.LastVersion
 }
 
+// withdrawnVersion returns the fault for a read of a version for which isWithdrawn is true.
+func withdrawnVersion(x *Version) *fault.Fault {
+	return fault.New(fault.Erased, "the partner has withdrawn version %d; choose a later one", x.Number)
+}
+
 // isPartial reports whether the partner has hidden a part of this version of an import. Below feature.PartnerRecords,
 // only the connector has stored that, and only for the newest version.
 func (x *Version) isPartial(v state.View) bool {

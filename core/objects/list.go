@@ -133,7 +133,10 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Object]]{
 	e, err := in.examine(v, q, slices.Concat(b.related.mentions, in.typeIfEmpty(v, isEmpty)))
 	e.warning = cmp.Or(e.warning, hiddenWarning(&b.related.hidden))
 
-	return WithExamination(page, e), err
+	page = WithExamination(page, e)
+	page.Warning = in.WithLeaseWarning(v, page.Warning)
+
+	return page, err
 })
 
 // fill fills a page. The query is nil if the indexes were enough.

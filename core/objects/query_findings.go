@@ -91,6 +91,16 @@ func (in *ListInput) ExamineEmpty(v *op.View) (Examination, error) {
 	return in.examine(v, nil, in.typeIfEmpty(v, true))
 }
 
+// WithLeaseWarning adds to a warning that a list lacks copies whose lease has ended, if it does.
+func (in *ListInput) WithLeaseWarning(v *op.View, warning string) string {
+	if v.Past() || !state.Wired[Wiring](v).Selector.HidesImports(v.Now, in.VisibleTo(v), in.ScopeID) {
+		return warning
+	}
+
+	return joinWarnings(warning, "the copies from a partner are left out, because their lease has ended; "+
+		"they return when the connector works again")
+}
+
 // hiddenWarning returns the warning for the content that a query lacks because of a rule or a partner; empty for none.
 // It is not a finding, since the rule on an offered object must not make a strict query fail.
 func hiddenWarning(q *search.Query) (warning string) {

@@ -47,7 +47,7 @@ type Object struct {
 	FilesVersion uint64   `json:"files_version,omitempty" doc:"increases with each change of the object's files; absent while it is 0"`
 	// Referrers and Included are set only by a get or a list that asks for them.
 	Referrers *map[string]Referrers `json:"referrers,omitempty" doc:"with referrers: for each of its entries, the objects that refer to this one"`
-	Included  *map[urn.ID]Object    `json:"included,omitempty" op:"included,show=id|type|referrers.*|data.*" doc:"in a get with expand: the objects that this one refers to, by their IDs"`
+	Included  *map[urn.ID]Object    `json:"included,omitempty" op:"included,show=id|type|origin.redacted?|origin.outdated?|referrers.*|data.*" doc:"in a get with expand: the objects that this one refers to, by their IDs"`
 	Public    *PublicAccess         `json:"public,omitempty" doc:"in the reply of a call that creates the object and shares it into a public scope: the public access of that scope"`
 	Draft     *DraftInfo            `json:"draft,omitempty" op:"brief=id" doc:"set if the data are a draft in a branch; absent for live data and for the new objects of a branch"`
 	// SentToPartner and SentBy are set only by a get.

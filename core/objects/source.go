@@ -103,6 +103,8 @@ type Selector interface {
 	// Select returns the objects that op.Authorizer.Visible returns. With a scope, only those that are readable as its shares
 	// count. deleted is the admission of the principal's deleted objects.
 	Select(v state.View, g op.ObjectQuery, scope urn.ID, deleted search.Admission, affected Affected) Selection
+	// HidesImports reports whether a member of an incoming scope would find imports, if their lease had not ended.
+	HidesImports(v state.View, g op.ObjectQuery, scope urn.ID) bool
 	// ClassOf returns the property search.Class of an object in a source without tuples.
 	ClassOf(v state.View, h *Header) search.Value
 	// Classifier returns the classifier for the objects of a source that r reads from v.

@@ -29,7 +29,7 @@ func (c Cursor) MarshalJSON() ([]byte, error) {
 type Page[T any] struct {
 	Items []T `json:"items" doc:"the items of this page"`
 	// Included precedes NextCursor, which the HTTP server finds as the last member of that name.
-	Included   *map[urn.ID]T `json:"included,omitempty" op:"included,show=id|type|referrers.*|data.*" doc:"with expand: the objects that the items refer to, by their IDs"`
+	Included   *map[urn.ID]T `json:"included,omitempty" op:"included,show=id|type|origin.redacted?|origin.outdated?|referrers.*|data.*" doc:"with expand: the objects that the items refer to, by their IDs"`
 	NextCursor Cursor        `json:"next_cursor" doc:"pass it as cursor to get the next page; null on the last page"`
 	HasMore    bool          `json:"has_more" doc:"whether there may be more items; a page with more can still be shorter than the limit"`
 	Total      *int64        `json:"total,omitempty" doc:"the number of items in the whole list; present only with count=exact"`

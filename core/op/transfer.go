@@ -147,6 +147,8 @@ type Download struct {
 	Size int64
 	// Inline reports that the caller asked to show the file in a browser.
 	Inline bool
+	// Outdated reports that the file is a copy of which the partner has a newer version.
+	Outdated bool
 	// Ended is canceled when the caller loses access. Only the gateway sets it; its Stream is then also an io.Seeker.
 	Ended context.Context
 	// Unbuffered reports that the node has no room to hold back the first bytes. Only the gateway sets it.

@@ -9,6 +9,8 @@ import (
 
 	"github.com/weir-store/weir/core/connector"
 	"github.com/weir-store/weir/core/events"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/blob"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -244,6 +246,30 @@ func TestIncomingScopeHasTheEventsOfPurges(t *testing.T) {
 		filter := events.Filter{Type: "object.deleted", ScopeID: b.Row().IncomingScopeID}
 		if got := testkit.Must(b, events.List.Call, events.ListInput{Filter: filter}).Items; len(got) != 2 {
 			t.Errorf("the scope has %d deletions, want one of the object and one of the file", len(got))
+		}
+	})
+}
+
+func TestWithdrawalDuringASuspension(t *testing.T) {
+	t.Parallel()
+
+	inBothModes(t, connector.Extras{}, func(t *testing.T, s *sending) {
+		id := s.Share("patient", `{"n":"wrong"}`)
+		s.settle()
+
+		do(t, s.Other, "connector.suspend", doc{"id": s.Other.ID})
+		s.Settle()
+		s.unshare(id)
+		s.update(id, `{"n":"right"}`)
+		s.share(id)
+		do(t, s.Other, "connector.resume", doc{"id": s.Other.ID})
+		s.settle()
+
+		testkit.EqualText(t, history(s.Other, s.Other.Imports()[id].ID), `- {"n":"right"}`)
+
+		_, err := objects.Diff.Call(t.Context(), s.Other.Owner, objects.DiffInput{ID: s.Other.Imports()[id].ID, From: 1, To: 2})
+		if !fault.Is(err, fault.Erased) {
+			t.Errorf("the comparison with a withdrawn version fails with %v, want erased", err)
 		}
 	})
 }

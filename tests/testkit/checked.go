@@ -95,6 +95,9 @@ func (w *checkedEngine) compute(question any, v state.View, at state.Time) any {
 	if _, ok := question.(tenancy.ConnectorsKey); ok {
 		return tenancy.HasConnectors(v)
 	}
+	if q, ok := question.(access.LapsedKey); ok {
+		return q.Find(v)
+	}
 	if q, ok := question.(access.ReadableKey); ok {
 		return q.Find(v, at)
 	}

@@ -33,6 +33,10 @@ func headersOf(d *op.Download, embeddable bool) http.Header {
 	h.Set("Content-Type", contentType)
 	h.Set("Content-Disposition", disposition+"; "+filenameParameters(d.Name))
 	h.Set(wire.HeaderReprDigest, "sha-256=:"+base64.StdEncoding.EncodeToString(sum)+":")
+	if d.Outdated {
+		h.Set(wire.HeaderOutdated, "true")
+	}
+
 	return h
 }
 

@@ -77,7 +77,7 @@ var (
 		"ETag", "Location", "Link", wire.HeaderLimit, wire.HeaderLimitPolicy, "X-Ratelimit-Limit", "X-Ratelimit-Remaining", "X-Ratelimit-Reset", "Retry-After", wire.HeaderRequestID, wire.HeaderRevision, wire.HeaderIncarnation, wire.HeaderReplayed,
 		wire.HeaderConsistency, wire.HeaderImpersonation, wire.HeaderNext, wire.HeaderQuotaWarning, "Deprecation", "Sunset", "WWW-Authenticate",
 		"Content-Disposition", "Content-Range", "Accept-Ranges", wire.HeaderReprDigest, wire.HeaderTus, "Upload-Length", "Upload-Offset", "Upload-Expires", "Weir-File",
-		wire.HeaderUploadMetadata, "Tus-Version", "Tus-Extension", wire.HeaderFindings,
+		wire.HeaderUploadMetadata, "Tus-Version", "Tus-Extension", wire.HeaderFindings, wire.HeaderOutdated,
 	}, ", ")}
 	corsAge = []string{"600"}
 	yes     = []string{"true"}

@@ -49,6 +49,10 @@ func describeDownload(all object, o *op.Operation) {
 	for status, doc := range map[string]string{"200": o.Summary, "206": "The bytes that Range asks for."} {
 		headers := answerHeaders(o, false)
 		headers[wire.HeaderReprDigest] = object{"description": "the SHA-256 of the whole file, as in RFC 9530", "schema": object{"type": "string"}}
+		headers[wire.HeaderOutdated] = object{
+			"description": "true for a copy of which the partner has a newer version", "schema": object{"type": "string"},
+		}
+
 		headers["Content-Disposition"] = object{"description": "attachment or inline, with the name of the file", "schema": object{"type": "string"}}
 		all[status] = object{"description": doc, "headers": headers, "content": object{"*/*": object{"schema": bytesSchema()}}}
 	}

@@ -17,6 +17,7 @@ import (
 const (
 	ParamLink            = "link"
 	HeaderReprDigest     = "Repr-Digest"
+	HeaderOutdated       = "Weir-Outdated"
 	HeaderTus            = "Tus-Resumable"
 	HeaderUploadMetadata = "Upload-Metadata"
 	HeaderMethodOverride = "X-HTTP-Method-Override"

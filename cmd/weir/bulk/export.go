@@ -49,6 +49,7 @@ type exportTotals struct {
 	Versions int    `json:"versions"`
 	Redacted int    `json:"redacted"`
 	Erased   int    `json:"erased"`
+	Outdated int    `json:"outdated,omitempty"`
 	Files    int    `json:"files,omitempty"`
 	Denied   uint64 `json:"denied,omitempty"`
 }
@@ -153,6 +154,10 @@ func (e *export) run(c *cobra.Command, path string, fields []string, target *rem
 	if table && (t.Erased > 0 || t.Redacted > 0 && !e.withID) {
 		c.PrintErrf("warning: CSV cannot mark that %d versions have fields hidden from you and %d are erased; to edit and import them, export with --with-id\n", t.Redacted, t.Erased)
 	}
+	if t.Outdated > 0 {
+		c.PrintErrf("warning: %d versions are outdated copies, of which the partner has newer ones\n", t.Outdated)
+	}
+
 	if t.Objects == 0 && e.input.ScopeID != "" && e.warnings.warning == "" {
 		c.PrintErrln("note: an export with --scope-id needs a membership; for your own objects, use --owned-only without it")
 	}
@@ -271,6 +276,10 @@ func (e *export) copy(ctx context.Context, w versionWriter, pages <-chan page) e
 			} else if canon.Peek(version, "data") == nil {
 				t.Erased++
 			}
+			if canon.Peek(version, "outdated") != nil {
+				t.Outdated++
+			}
+
 			if err := w.Write(version); err != nil {
 				return err
 			}

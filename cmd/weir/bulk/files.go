@@ -53,7 +53,11 @@ func (e *export) copyFiles(ctx context.Context, w versionWriter, parent urn.ID) 
 		if err := w.Write(file.Object.AppendJSON(nil)); err != nil {
 			return err
 		}
+
 		e.totals.Files++
+		if file.Origin != nil && file.Origin.Outdated {
+			e.totals.Outdated++
+		}
 	}
 	return nil
 }

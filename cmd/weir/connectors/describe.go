@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -46,10 +47,15 @@ func agreementRows(label string, a *connector.ShownAgreement, t *connector.Shown
 		}
 		return fmt.Sprintf("%s (at most %s and %s a minute)", strings.Join(types, ", "), count(l.ObjectsPerMinute, "object", "objects"), size(l.BytesPerMinute))
 	}
+
+	// A side repeats its restriction to start a comparison, also if that restricts nothing.
+	narrows := func(r *connector.ShownTerms) bool { return r != nil && !reflect.DeepEqual(*r, a.ShownTerms) }
+	restricting := connector.Sides{Local: narrows(a.Restriction.Local), Remote: narrows(a.Restriction.Remote)}
+
 	return [][]string{
 		{label, fmt.Sprintf("version %d, %s", a.Version, a.Digest)},
 		{"  approved by", cmp.Or(sides(a.Approved), "no side yet")},
-		{"  restricted by", sides(connector.Sides{Local: a.Restriction.Local != nil, Remote: a.Restriction.Remote != nil})},
+		{"  restricted by", sides(restricting)},
 		{"  you send", direction(t.Send, t.Limits)},
 		{"  you receive", direction(t.Receive, t.ReceiveLimits)},
 		{"  lease", fmt.Sprintf("%d s", t.LeaseSeconds)},

@@ -117,6 +117,8 @@ func describeVersion(before, after *objects.VersionInfo) string {
 	switch {
 	case after.Erased:
 		return "(erased)"
+	case after.Outdated:
+		return "(outdated: a newer version of the partner was not applied)"
 	case after.Version == 1:
 		before = &objects.VersionInfo{Data: op.JSON("{}")}
 	case before == nil || before.Data == nil || after.Data == nil:

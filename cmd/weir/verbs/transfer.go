@@ -161,6 +161,11 @@ func (v *verb) downloadTo() {
 				return err
 			}
 			defer d.Close() //nolint:errcheck // it only ends the stream
+
+			if d.Outdated {
+				printWarning(c, "the partner has a newer version of the file, which was rejected or has not arrived")
+			}
+
 			if terminal.Is(w) {
 				_, err = io.Copy(w, d)
 				return err

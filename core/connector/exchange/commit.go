@@ -217,7 +217,7 @@ func (b *builder) add(id string, held bool) bool {
 		b.size, b.escaped = size, escaped
 		item.Kind, item.Type, item.Version, item.Commitment, item.Redacted = wire.KindObject, h.Type, c.Version, c.Commitment, mask != nil
 		item.ParentID = wire.Text(h.ParentID)
-		item.Mask = b.selection.nameOf(mask, h)
+		item.Share, item.Mask = b.selection.periodsOf(h, mask)
 	case held, bool(item.Purge):
 	case reason != reasonGone:
 		b.dropped[reason]++

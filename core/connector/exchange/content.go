@@ -84,25 +84,31 @@ type Redacted struct {
 
 func digestOf(mask *redaction.Mask) op.Digest { return sha256.Sum256([]byte(mask.Encode())) }
 
-// nameOf returns the text by which the partner notices that other fields of an object are hidden now; empty if it has
-// no use for one. The key is the ID of the share, which the partner never gets, so it cannot test guesses of the paths.
-func (s *Selection) nameOf(mask *redaction.Mask, h *objects.Header) wire.Text {
-	if mask == nil || !feature.PartnerRecords.Enabled(s.view) {
-		return ""
+// periodsOf returns the texts by which the partner notices that an object was withdrawn since its copy, or that other
+// fields are hidden now; empty if it has no use for them. Their key is the ID of the share, which the partner never
+// gets, so it cannot test guesses of the paths.
+func (s *Selection) periodsOf(h *objects.Header, mask *redaction.Mask) (ofShare, ofMask wire.Text) {
+	if s.namesPeriods == nil {
+		s.namesPeriods = new(feature.PartnerRecords.Enabled(s.view) &&
+			slices.Contains(s.connector.PartnerExtensions(s.view), wire.ExtensionPurge))
 	}
 
-	if s.namesMasks == nil {
-		s.namesMasks = new(slices.Contains(s.connector.PartnerExtensions(s.view), wire.ExtensionPurge))
-	}
-
-	if !*s.namesMasks {
-		return ""
+	if !*s.namesPeriods {
+		return "", ""
 	}
 
 	share, _ := tenancy.Projected(s.view, s.connector.OutgoingScopeID(), h.Granting(s.view).ID)
-	sum := canon.HMAC([]byte(share.ID), []byte(mask.Encode()))
+	name := func(text string) wire.Text {
+		sum := canon.HMAC([]byte(share.ID), []byte(text))
 
-	return wire.Text(hex.EncodeToString(sum[:8]))
+		return wire.Text(hex.EncodeToString(sum[:4]))
+	}
+
+	if mask != nil {
+		ofMask = name(mask.Encode())
+	}
+
+	return name(share.ProjectedAt.String() + " " + string(objects.LastDeletion(s.view, h.ID))), ofMask
 }
 
 // Complete sets CommitInput.Redacted.

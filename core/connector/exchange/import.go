@@ -36,8 +36,9 @@ type Import struct {
 	Purged bool `cbor:"12,keyasint,omitempty"`
 	// Outdated reports that a later version was not stored.
 	Outdated bool `cbor:"13,keyasint,omitempty"`
-	// Mask is the partner's name for the set of hidden fields, if it has sent one.
-	Mask wire.Text `cbor:"14,keyasint,omitempty"`
+	// Mask and Share are those of the item, and may be empty.
+	Mask  wire.Text `cbor:"14,keyasint,omitempty"`
+	Share wire.Text `cbor:"15,keyasint,omitempty"`
 }
 
 func importKey(id, origin urn.ID) key.Key { return state.Key(key.ConnectorImport, id, origin) }
@@ -100,13 +101,14 @@ func (i *Import) supersedes(v state.View, c *connector.Row, item *wire.Item, epo
 	return i.isNewerThan(item, epoch) || (i.has(item) && !i.Outdated && !isNarrowed && i.held(v, c))
 }
 
-// isNarrowedBy reports whether an item shows that the partner has begun to hide fields, or hides other ones. That
-// withdraws the earlier versions, which have them.
+// isNarrowedBy reports whether an item withdraws the earlier versions. The partner has then begun to hide fields, hides
+// other ones, or has made a withdrawal that this side has lost in a restore.
 func (i *Import) isNarrowedBy(item *wire.Item) bool {
-	hasOtherMask := i.Mask != "" && item.Mask != "" && i.Mask != item.Mask
+	differ := func(was, is wire.Text) bool { return was != "" && is != "" && was != is }
 	hasOtherContent := i.Version == item.Version && !i.has(item)
+	hidesOthers := item.Redacted && (!i.Redacted || hasOtherContent || differ(i.Mask, item.Mask))
 
-	return item.Redacted && !i.Withdrawn && (!i.Redacted || hasOtherMask || hasOtherContent)
+	return !i.Withdrawn && (hidesOthers || differ(i.Share, item.Share))
 }
 
 // importOf returns the row of an import. The header of a file must come from objects.Find.

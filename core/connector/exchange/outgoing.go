@@ -30,8 +30,8 @@ type Selection struct {
 	view      *op.View
 	connector *connector.Row
 	terms     connector.Terms
-	// namesMasks caches whether the partner gets the names of masks.
-	namesMasks *bool
+	// namesPeriods caches whether the partner gets the results of periodsOf.
+	namesPeriods *bool
 }
 
 // Select returns the selection of a connector.

@@ -243,6 +243,7 @@ func (r *receiver) stored(item *wire.Item, action string, h *objects.Header) {
 	}
 	if feature.PartnerRecords.Enabled(r.tx) {
 		row.Mask = item.Mask
+		row.Share = item.Share
 	}
 
 	r.write(item, action, h, row)
@@ -254,10 +255,10 @@ func (r *receiver) keepBack(item *wire.Item) error {
 	row, _ := r.find(item)
 
 	switch {
-	case !row.exists(r.tx) || row.isNewerThan(item, r.epoch) || row.has(item):
+	case !row.exists(r.tx) || row.isNewerThan(item, r.epoch):
 	case row.isNarrowedBy(item):
 		return r.remove(item, row)
-	case !row.Outdated:
+	case !row.Outdated && !row.has(item):
 		row.Outdated = true
 		r.write(item, "update", objects.MarkOutdated(r.tx, row.ObjectID), row)
 	}

@@ -60,7 +60,7 @@ func (Item) Columns() []string {
 func (Item) TableColumns() []string {
 	return []string{
 		"at", "direction", "object_id", "outcome!", "code!", "pointer?!", "purge?!",
-		"version", "epoch", "number",
+		"import_id?", "version", "epoch", "number",
 	}
 }
 

@@ -73,6 +73,7 @@ type Item struct {
 	ParentID   Text   `json:"parent_id,omitempty"`
 	Purge      Flag   `json:"purge,omitempty"`
 	Redacted   bool   `json:"redacted,omitempty"`
+	Share      Text   `json:"share,omitempty"`
 	Type       string `json:"type,omitempty"`
 	Version    uint64 `json:"version,omitempty"`
 }

@@ -101,6 +101,11 @@ func (File) Columns() []string {
 	return []string{"data.key", "data.size", "data.content_type", "updated_at", "id"}
 }
 
+// TableColumns implements op.Listed.
+func (File) TableColumns() []string {
+	return []string{"data.key", "origin.outdated?!", "data.size", "data.content_type", "updated_at", "id"}
+}
+
 // show returns the file that has the key.
 func (s *slot) show(v *op.View, to objects.Recipient) File {
 	return File{s.file.Show(v, to), s.etag()}

@@ -71,6 +71,7 @@ var Get = op.NewDownload(Ops, op.Spec[GetInput, op.Raw]{
 
 	out.Name = in.Key[strings.LastIndexByte(in.Key, '/')+1:]
 	out.Inline = in.Inline
+	out.Outdated = x.Outdated
 	out.Version, out.Readable = etagOf(generation, version), check
 	out.View = h.TagView(v)
 	v.AuditContentRead(h.ReadRecord())

@@ -147,7 +147,10 @@ func exportPage(v *op.View, in *ExportInput, at position) (op.Page[ExportedVersi
 	page.Warning = objects.DeniedWarning(page.Denied)
 	page.OffersOmitted = found.OffersOmitted
 
-	return objects.WithExamination(page, found.Examination), nil
+	page = objects.WithExamination(page, found.Examination)
+	page.Warning = in.list().WithLeaseWarning(v, page.Warning)
+
+	return page, nil
 }
 
 // page returns the versions of some objects from a position on. The export continues after last, if set.

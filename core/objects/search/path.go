@@ -45,6 +45,9 @@ func (s *scanner) path() Path {
 		s.fail(start, "a path has at most 8 names")
 	case len(p) == 1 && p[0] == Data:
 		s.fail(start, "name a field of the data, such as data.status")
+	case p[0] == "origin" && len(p) > 1:
+		s.fail(start, "the origin of a copy cannot be queried, but connector.traffic with object_id returns the ID of "+
+			"a copy; for a field of the data, write "+p.suggestion())
 	case p[0] != Data:
 		s.fail(start, "write "+p.suggestion()+"; a path begins with data, or is one of "+strings.Join(Properties, ", "))
 	}
