@@ -35,6 +35,8 @@ func (l *Listener) chunk(ctx context.Context, r *protocol.Request) (any, error) 
 		return answer, err
 	}
 
+	defer limitGarbage()
+
 	part, err := bodies.Append(ctx, next.End, in.Data)
 	if err != nil {
 		return nil, err

@@ -123,6 +123,8 @@ func (f *fileLane) firstAfter(v *op.View, after urn.ID) *exchange.Awaited {
 
 // send sends the chunk at the known offset. If the partner has another one, it answers with that.
 func (f *fileLane) send(ctx context.Context, c *call) error {
+	defer limitGarbage()
+
 	o := f.current
 	data, err := f.read(o)
 	if err != nil {
