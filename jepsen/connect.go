@@ -1,6 +1,7 @@
 package jepsen
 
 import (
+	"context"
 	"fmt"
 	"time"
 
@@ -25,7 +26,9 @@ func (c *Config) connect(cluster nemesis.Cluster, root string) (*workload.Cluste
 		if err != nil {
 			return nil, err
 		}
-		clients[node] = single
+
+		// The client would log the findings of each call, such as that its object is sent to a partner.
+		clients[node] = single.WithFindingsHandler(func(context.Context, []op.GuardFinding) {})
 	}
 	to := func(node, token string) op.Runner { return clients[node].WithToken(token) }
 	return &workload.Cluster{Nodes: cluster.Nodes(), Root: root, Connect: to, Means: cluster.Means(), Patience: 10 * time.Second, Pause: c.Pause}, nil
