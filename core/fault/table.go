@@ -67,7 +67,7 @@ var table = []Info{
 	{ManagedTuple, 403, 0, ExitDenied, "Managed tuple", false, "Change the membership; its tuple is updated with it."},
 	{ImpersonationEnded, 403, 0, ExitDenied, "Impersonation not active", false, "Omit the impersonation to act as yourself, or start a new one."},
 	{RollbackDenied, 403, 0, ExitDenied, "Rollback denied", false, "Ask a principal with the admin level on the entity, or the author of the rule in denied_by."},
-	{ImportedObject, 403, 0, ExitDenied, "Imported object", false, "Ask the partner to change the original, or its terms."},
+	{ImportedObject, 403, 0, ExitDenied, "Imported object", false, "Ask the partner to make or allow the change."},
 	{SecondPersonRequired, 403, 0, ExitDenied, "Second person required", false, "Ask another principal that has the right to approve."},
 	{SecretAccessDenied, 403, 0, ExitDenied, "Secret access denied", false, "Ask a manager of the secret for a reference, and send the scope_id of the reference if it has one."},
 	{SecretRefExpired, 403, 0, ExitDenied, "Secret reference expired", false, "Ask a manager of the secret for a new reference, or to extend the secret."},

@@ -267,8 +267,8 @@ func TestWithdrawalDuringASuspension(t *testing.T) {
 
 		testkit.EqualText(t, history(s.Other, s.Other.Imports()[id].ID), `- {"n":"right"}`)
 
-		_, err := objects.Diff.Call(t.Context(), s.Other.Owner, objects.DiffInput{ID: s.Other.Imports()[id].ID, From: 1, To: 2})
-		if !fault.Is(err, fault.Erased) {
+		in := objects.DiffInput{ID: s.Other.Imports()[id].ID, From: 1, To: 2}
+		if _, err := objects.Diff.Call(t.Context(), s.Other.Owner, in); !fault.Is(err, fault.Erased) {
 			t.Errorf("the comparison with a withdrawn version fails with %v, want erased", err)
 		}
 	})

@@ -114,6 +114,7 @@ func (h *historian) noteDeletion(ctx context.Context, r op.Runner, id urn.ID) {
 func describeVersion(before, after *objects.VersionInfo) string {
 	// A cell shows the values if there is room for them.
 	const maxWidth = 64
+
 	switch {
 	case after.Erased:
 		return "(erased)"
@@ -124,22 +125,26 @@ func describeVersion(before, after *objects.VersionInfo) string {
 	case before == nil || before.Data == nil || after.Data == nil:
 		return "(the previous version is not available)"
 	}
+
 	was, _ := canon.Parse(before.Data) // a store returns valid JSON
 	is, _ := canon.Parse(after.Data)
 	var paths, details []string
 	for _, c := range changesBetween(was, is, nil) {
 		paths, details = append(paths, c.brief()), append(details, c.detail())
 	}
+
 	text := strings.Join(details, ", ")
 	if len(details) > 1 && output.Cut(text, maxWidth) != text {
 		text = strings.Join(paths, ", ")
 	}
+
 	switch {
 	case len(after.Redacted) > 0:
 		return strings.TrimSpace(text + " (hidden from you: " + strings.Join(after.Redacted, ", ") + ")")
 	case text == "":
 		return "(none)"
 	}
+
 	return text
 }
 

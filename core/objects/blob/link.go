@@ -91,14 +91,17 @@ var Link = op.NewQuery(Ops, op.Spec[LinkInput, FileLink]{
 	if v.Past() {
 		return FileLink{}, fault.New(fault.MalformedRequest, "a link is always for the newest state; omit at")
 	}
+
 	use, target, err := linked(v, in)
 	if err != nil {
 		return FileLink{}, err
 	}
+
 	lifetime := state.Time(cmp.Or(in.ExpiresIn, 3600)) * state.Second
 	if in.Method != methodPut && (target.IsImport() || deniesSharing(v, target.ID)) {
 		lifetime = min(lifetime, unsharedLifetime)
 	}
+
 	c := &v.Caller
 	p := Permit{
 		Principal: c.ID, Credential: c.Credential, Rotation: c.Rotation, Host: c.Host,
@@ -108,10 +111,12 @@ var Link = op.NewQuery(Ops, op.Spec[LinkInput, FileLink]{
 	if err != nil {
 		return FileLink{}, err
 	}
+
 	r := target.ReadRecord()
 	r.Action = actionLink
 	r.Metadata = append(r.Metadata, fault.Member{Name: "method", Value: cmp.Or(in.Method, methodGet)}, fault.Member{Name: "expires_at", Value: p.ExpiresAt.String()})
 	v.AuditRead(r)
+
 	return FileLink{URL: "/v1/objects/" + string(in.ID) + "/files/" + canon.PercentEncode(in.Key, "/") + "?link=" + token, ExpiresAt: p.ExpiresAt}, nil
 })
 
