@@ -40,6 +40,7 @@ func launchSingle(t *testing.T, previous string) (*side, *linkProxy) {
 
 	o := nemesis.Options{Binary: dir + "/weir", Previous: previous, Dir: t.TempDir(), Nodes: 1, Env: []string{
 		"WEIR_FEDERATION_LISTEN=" + free[0], "WEIR_FEDERATION_ADVERTISE=" + endpoint, "WEIR_OUTBOUND_ALLOW=127.0.0.1/32",
+		"WEIR_HUGE_PAGES=off", // they would be resident before a measurement of the memory, and hide an increase
 	}}
 	p, err := nemesis.Launch(ctx, o)
 	succeeds(t, err)
@@ -151,7 +152,7 @@ func (p *linkProxy) serve(ctx context.Context, client net.Conn, address string) 
 	context.AfterFunc(ctx, func() { _ = server.Close() })
 	p.running.Go(func() {
 		defer end()
-		_, _ = io.Copy(client, server) // any end is that of the connection
+		_, _ = io.Copy(client, server) // an error also ends the connection
 	})
 
 	var excess int64
@@ -269,8 +270,10 @@ func (f *federation) resumesAfterCuts(t *testing.T, proxy *linkProxy) {
 
 	// The measurement includes the upload, whose memory the sender would otherwise reuse.
 	memory := map[string]func() (int64, int64){"sender": f.a.watchMemory(t), "receiver": f.b.watchMemory(t)}
-	before, cut := proxy.total(), proxy.limitTo(encoded/(cuts+1), false)
-	digest, start := a.putRandom(t, id, size), time.Now()
+	before := proxy.total()
+	cut := proxy.limitTo(encoded/(cuts+1), false)
+	digest := a.putRandom(t, id, size)
+	start := time.Now()
 
 	for _, next := range [cuts]int64{encoded / (cuts + 1), encoded / (cuts + 1), unlimited} {
 		awaitTransfer(t, proxy, a, func() bool { return isClosed(cut) })
@@ -280,7 +283,8 @@ func (f *federation) resumesAfterCuts(t *testing.T, proxy *linkProxy) {
 	}
 
 	awaitTransfer(t, proxy, a, func() bool { return len(b.reader.all(t, path+"/files?")) > 0 })
-	took, sent := time.Since(start), proxy.total()-before
+	took := time.Since(start)
+	sent := proxy.total()-before
 	t.Logf("%d MiB in %.1f s: %.1f MiB/s, with %.1f MiB on the link",
 		size>>20, took.Seconds(), float64(size>>20)/took.Seconds(), float64(sent)/(1<<20))
 
