@@ -193,6 +193,7 @@ func (c *Mutation) store(tx *op.Tx, wiring *Wiring) {
 	h, effect := c.After, c.storedEffect()
 	byConnector := c.Path == change.Connector
 	author, _ := c.author(tx)
+
 	switch effect {
 	case change.Delete:
 		h.Lifecycle = Tombstoned
@@ -203,6 +204,7 @@ func (c *Mutation) store(tx *op.Tx, wiring *Wiring) {
 		}
 	default:
 	}
+
 	if c.version != nil {
 		c.storeVersion(tx)
 	}
@@ -220,6 +222,7 @@ func (c *Mutation) store(tx *op.Tx, wiring *Wiring) {
 	if h.HomeID.IsBranch() {
 		c.storeInBranch(tx)
 	}
+
 	if byConnector || effect == change.Create {
 		return // an import and a new object have no callbacks
 	}

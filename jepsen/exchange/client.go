@@ -141,7 +141,8 @@ func (w *writer) change(ctx context.Context, step model.ExchangeStep, id urn.ID)
 
 // read lists the newest copies at the receiver, or reads one that was listed before, its versions or one of its files.
 func (d *direction) read(ctx context.Context, client int, r *rand.Rand) history.Outcome {
-	runner, c := d.receiver.onNode(r.Int(), d.receiver.member), d.pick(r)
+	runner := d.receiver.onNode(r.Int(), d.receiver.member)
+	c := d.pick(r)
 	in := model.ExchangeInput{Step: model.ReadCopies}
 
 	return d.history.Do(ctx, client, in, func(ctx context.Context) (model.ExchangeOutput, error) {

@@ -125,8 +125,8 @@ func listFiles(ctx context.Context, r op.Runner, id urn.ID) (map[string]string, 
 	return digests, nil
 }
 
-// compareFiles describes the difference between the files of a copy, with the bytes that they have, and those of its
-// original; "" if there is none.
+// compareFiles downloads the files of a copy, and describes how they differ from the original files; "" if they are
+// equal.
 func (d *direction) compareFiles(ctx context.Context, copied objects.Object) (string, error) {
 	var want, got map[string]string
 

@@ -73,7 +73,8 @@ func countRecords(r *workload.Result, ops []model.ExchangeOperation) {
 func (d *direction) finalRules(ctx context.Context, ops []model.ExchangeOperation) ([]rule, error) {
 	c := comparison{direction: d, purged: map[string]bool{}, unverified: map[string]bool{}}
 	for _, o := range ops {
-		id, mayHaveEffect := o.Input.Object, o.Outcome == history.OK || o.Outcome == history.Unknown
+		id := o.Input.Object
+		mayHaveEffect := o.Outcome == history.OK || o.Outcome == history.Unknown
 		c.purged[id] = c.purged[id] || (o.Input.Step == model.PurgeOriginal && mayHaveEffect)
 		c.unverified[id] = c.unverified[id] || o.Input.Step == model.PutFile
 	}
@@ -140,7 +141,7 @@ func (c *comparison) differences(ctx context.Context) ([]string, error) {
 	return c.fileDifferences(ctx, held)
 }
 
-// fileDifferences describes the copies whose files differ from those of their originals.
+// fileDifferences describes the copies whose files differ from the original files.
 func (c *comparison) fileDifferences(ctx context.Context, held []objects.Object) (differences []string, _ error) {
 	for _, o := range held {
 		if !c.unverified[o.Origin.ObjectID] {

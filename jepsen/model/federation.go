@@ -56,7 +56,7 @@ type Copy struct {
 	Value   string `json:"value"`
 }
 
-// FileCopy is a file as the receiver serves it. Object is the origin of its parent, and Digest that of its bytes.
+// FileCopy is a file as the receiver serves it. Object is the origin of its parent, and Digest covers its bytes.
 type FileCopy struct {
 	Object string `json:"object"`
 	Key    string `json:"key"`

@@ -45,7 +45,8 @@ func restoredBetween(ops []ExchangeOperation) func(from, until int64) bool {
 // whose file was deleted more than a lease earlier.
 func WholeFiles(lease time.Duration) func([]ExchangeOperation) []string {
 	return func(ops []ExchangeOperation) (wrong []string) {
-		changes, isRestored := changesByObject(ops), restoredBetween(ops)
+		changes := changesByObject(ops)
+		isRestored := restoredBetween(ops)
 
 		for _, o := range ops {
 			for _, f := range o.Output.Files {
@@ -81,7 +82,8 @@ func FinalWithdrawals(lease time.Duration) func([]ExchangeOperation) []string {
 			}
 		}
 
-		changes, isRestored := changesByObject(ops), restoredBetween(ops)
+		changes := changesByObject(ops)
+		isRestored := restoredBetween(ops)
 		for _, o := range ops {
 			for _, c := range slices.Concat(o.Output.Copies, o.Output.Versions) {
 				all := changes[c.Object]
@@ -131,7 +133,8 @@ func endOf(value string, changes []ExchangeOperation, firstRead map[string]int64
 // are among the objects with a receipt that confirms their purge. A later restore can lose a purge or its receipt.
 func ConfirmedPurges(confirmed map[string]bool) func([]ExchangeOperation) []string {
 	return func(ops []ExchangeOperation) (wrong []string) {
-		shown, isRestored := map[string]bool{}, restoredBetween(ops)
+		shown := map[string]bool{}
+		isRestored := restoredBetween(ops)
 		for _, o := range ops {
 			for _, id := range o.Output.objects() {
 				shown[id] = true

@@ -69,7 +69,8 @@ func (p *party) fileDigests(t *testing.T, path string) (map[string]string, error
 
 	digests := map[string]string{}
 	for _, file := range p.reader.all(t, path+"/files?") {
-		key, sum := fmt.Sprint(field(file, "data.key")), sha256.New()
+		key := fmt.Sprint(field(file, "data.key"))
+		sum := sha256.New()
 		if err := p.reader.stream(t, "GET", path+"/files/"+key, nil, sum); err != nil {
 			return nil, err
 		}
@@ -84,7 +85,8 @@ func (p *party) fileDigests(t *testing.T, path string) (map[string]string, error
 func (p *party) holdsFiles(t *testing.T, origin string, files map[string]string) {
 	t.Helper()
 
-	path, want := p.receives(t, origin), map[string]string{}
+	path := p.receives(t, origin)
+	want := map[string]string{}
 	for key, content := range files {
 		want[key] = fmt.Sprintf("%x", sha256.Sum256([]byte(content)))
 	}

@@ -22,7 +22,8 @@ func releasedProgram(t *testing.T) string {
 	}
 
 	source := t.TempDir()
-	archive, program := filepath.Join(source, "source.tar"), filepath.Join(source, "weir")
+	archive := filepath.Join(source, "source.tar")
+	program := filepath.Join(source, "weir")
 	for _, line := range [][]string{
 		{"git", "-C", "../..", "archive", "--output", archive, *partnerRelease},
 		{"tar", "-C", source, "-xf", archive},
@@ -112,7 +113,8 @@ func (p *mixedPair) exchange(t *testing.T) {
 	t.Helper()
 
 	send := func(from, to *party) string {
-		kept, withdrawn := from.share(t, "invoice"), from.share(t, "invoice")
+		kept := from.share(t, "invoice")
+		withdrawn := from.share(t, "invoice")
 		from.putFile(t, kept, "scan", "bytes of "+from.name)
 		to.holds(t, map[string]int{kept: 1, withdrawn: 1})
 
@@ -141,7 +143,8 @@ func (p *mixedPair) purgeAndErase(t *testing.T) {
 	p.current.purge(t, p.purged)
 	p.current.sent(t, p.purged, object{"purge": true, "outcome": "withdrawn", "code": nil})
 
-	subject, scope := p.current.hire(t, "member"), "/v1/scopes/"+p.current.outgoing
+	subject := p.current.hire(t, "member")
+	scope := "/v1/scopes/"+p.current.outgoing
 	p.current.must(t, "POST", scope+"/members", object{"principal_id": subject.id, "role": "editor"})
 	personal := subject.must(t, "POST", "/v1/objects", object{"type": "invoice", "data": object{}})["id"].(string)
 	subject.must(t, "POST", scope+"/projections", object{"object_id": personal, "level": "read"})

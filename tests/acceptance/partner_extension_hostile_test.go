@@ -45,7 +45,8 @@ func (s *partnerSite) unannouncedTerms(t *testing.T) {
 	approval := object{"agreement_digest": partner.Digest(partner.Canonical(next))}
 	l.weir.ask(t, "POST", l.weir.path+"/approve", approval).is(t, 409, "terms-refused")
 
-	order, file := partner.NewID(), partner.NewID()
+	order := partner.NewID()
+	file := partner.NewID()
 	l.gets(t, partnerOrder(order, 1), "")
 	l.gets(t, partner.File(file, order, 1, partner.Describe("scan", "bytes")), "rejected type-not-allowed")
 	l.chunkGets(t, file, partner.Digest("bytes"), 0, "bytes", partner.ChunkAnswer{Closed: true})
@@ -59,7 +60,8 @@ func (s *partnerSite) unannouncedTerms(t *testing.T) {
 // invalidFiles sends descriptions that no file can have, wrong parents, and bytes with another digest.
 func (s *partnerSite) invalidFiles(t *testing.T) {
 	l := s.extended(t, object{"files": true})
-	order, file := l.newOrder(t), partner.NewID()
+	order := l.newOrder(t)
+	file := partner.NewID()
 	l.sendFile(t, file, order, 1, "scan", "bytes")
 
 	with := func(name string, value any) partner.Item {
@@ -84,7 +86,8 @@ func (s *partnerSite) invalidFiles(t *testing.T) {
 
 	l.gets(t, with("size", 1<<50), "rejected quota-exceeded")
 
-	own, described := l.weir.share(t, "invoice"), partner.Describe("other", "bytes")
+	own := l.weir.share(t, "invoice")
+	described := partner.Describe("other", "bytes")
 	imported := strings.TrimPrefix(l.weir.receives(t, order), "/v1/objects/")
 	for _, parent := range []string{"", "obj_1", partner.NewID(), file, own, imported} {
 		l.gets(t, partner.File(partner.NewID(), parent, 1, described), "unchanged parent-missing")
@@ -109,8 +112,11 @@ func (s *partnerSite) invalidChunks(t *testing.T) {
 	const least = partner.MinChunk
 
 	l := s.extended(t, object{"files": true})
-	order, id, scan := l.newOrder(t), partner.NewID(), numbered(3*least+10)
-	item, digest := partner.File(id, order, 1, partner.Describe("scan", scan)), partner.Digest(scan)
+	order := l.newOrder(t)
+	id := partner.NewID()
+	scan := numbered(3*least+10)
+	item := partner.File(id, order, 1, partner.Describe("scan", scan))
+	digest := partner.Digest(scan)
 	closed := partner.ChunkAnswer{Closed: true}
 	refused := func(id string, at int64, data string) {
 		t.Helper()
@@ -162,7 +168,8 @@ func (s *partnerSite) invalidOffsets(t *testing.T) {
 		return honest
 	}})
 
-	id, scan := l.weir.share(t, "invoice"), numbered(2*partner.MaxChunk)
+	id := l.weir.share(t, "invoice")
+	scan := numbered(2*partner.MaxChunk)
 	l.weir.putFile(t, id, "scan", scan)
 	l.weir.await(t, l.weir.path+"/status", object{"files_waiting": 1, "last_error": present})
 	l.awaitCopy(t, l.weir.share(t, "invoice"), 1)
@@ -175,7 +182,8 @@ func (s *partnerSite) invalidOffsets(t *testing.T) {
 // fieldsOfOtherTypes gives the fields of extensions values of other types, which count as absent.
 func (s *partnerSite) fieldsOfOtherTypes(t *testing.T) {
 	l := s.extended(t, object{"files": true})
-	m, order := l.Misbehave(), l.newOrder(t)
+	m := l.Misbehave()
+	order := l.newOrder(t)
 	getsWith := func(item partner.Item, fields object, want string) {
 		t.Helper()
 
@@ -186,7 +194,8 @@ func (s *partnerSite) fieldsOfOtherTypes(t *testing.T) {
 	}
 
 	for _, value := range []any{1, "true", []any{true}, object{"id": order}, nil} {
-		id, file := partner.NewID(), partner.File(partner.NewID(), order, 1, partner.Describe("scan", "bytes"))
+		id := partner.NewID()
+		file := partner.File(partner.NewID(), order, 1, partner.Describe("scan", "bytes"))
 		getsWith(file, object{"parent_id": value}, "unchanged parent-missing")
 		getsWith(partnerOrder(id, 1), object{"parent_id": value, "purge": value}, "applied new")
 		getsWith(partner.Withdraw(id), object{"purge": value}, "")

@@ -91,7 +91,8 @@ func (s *partnerSite) filesToPartner(t *testing.T) {
 		t.Errorf("the partner has the terms %+v, want files, and routing for the objects of Weir", terms)
 	}
 
-	id, scan := l.weir.share(t, "invoice"), numbered(2*partner.MaxChunk+1)
+	id := l.weir.share(t, "invoice")
+	scan := numbered(2*partner.MaxChunk+1)
 	files := "/v1/objects/" + id + "/files/"
 	l.weir.putFile(t, id, "scans/1.dcm", scan)
 	l.weir.putFile(t, id, "empty", "")
@@ -136,7 +137,9 @@ func (s *partnerSite) filesFromPartner(t *testing.T) {
 	l.acceptAtWeir(t, nil).good(t)
 	l.activate(t)
 
-	order, first, second := l.newOrder(t), partner.NewID(), partner.NewID()
+	order := l.newOrder(t)
+	first := partner.NewID()
+	second := partner.NewID()
 	scan := numbered(2*partner.MaxChunk + 1)
 	l.sendFile(t, first, order, 1, "scans/1.dcm", scan)
 	l.sendFile(t, second, order, 1, "empty", "")
@@ -184,7 +187,8 @@ func (l *partnerLink) acceptAtWeir(t *testing.T, more object) answer {
 // purges covers both directions, and a purge by the receiver.
 func (s *partnerSite) purges(t *testing.T) {
 	l := s.extended(t, object{"files": true})
-	held, withdrawn := l.weir.share(t, "invoice"), l.weir.share(t, "invoice")
+	held := l.weir.share(t, "invoice")
+	withdrawn := l.weir.share(t, "invoice")
 	l.weir.putFile(t, held, "scan", "bytes")
 	l.awaitFiles(t, held, map[string]string{"scan": "bytes"})
 	l.awaitCopy(t, withdrawn, 1)
@@ -224,7 +228,8 @@ func (s *partnerSite) pointers(t *testing.T) {
 	schema := object{"properties": object{"version": object{"maximum": 1}}}
 	s.root().must(t, "PUT", "/v1/contracts/"+kind, object{"schema": schema})
 
-	l, order := s.extended(t, object{"checks": true, "receive": []string{"order:" + kind}}), partner.NewID()
+	l := s.extended(t, object{"checks": true, "receive": []string{"order:" + kind}})
+	order := partner.NewID()
 	l.gets(t, partnerOrder(order, 1), "")
 	l.gets(t, partnerOrder(order, 2), "rejected contract-violation /data/version")
 	matches(t, l.weir.imports(t)[order], object{"origin.version": 1, "origin.outdated": true})
@@ -261,7 +266,8 @@ func (s *partnerSite) laterExtensions(t *testing.T) {
 	matches(t, l.weir.get(t), object{"terms.files": nil, "terms.routing": nil})
 	l.weir.ask(t, "PATCH", l.weir.path+"/terms", object{"files": true}).is(t, 409, "terms-refused")
 
-	kept, purged := l.weir.share(t, "invoice"), l.weir.share(t, "invoice")
+	kept := l.weir.share(t, "invoice")
+	purged := l.weir.share(t, "invoice")
 	l.weir.putFile(t, kept, "scan", "bytes")
 	l.awaitCopy(t, purged, 1)
 	l.weir.purge(t, purged)

@@ -18,8 +18,7 @@ type connector struct {
 	inviter bool
 	remote  Remote
 
-	extensions []string
-	violation  func(data string) (pointer string) // may be nil
+	extended
 
 	versions   versions
 	suspended  [2]bool
@@ -37,13 +36,11 @@ type connector struct {
 	cosigned int64
 	offered  int64 // the size of the checkpoint in the last answer to a heartbeat
 
-	next      Position // of the next own item
-	received  Position
-	receipts  []storedReceipt // of the current epoch
-	copies    map[string]Copy
-	transfers map[string]Transfer
-	purged    map[string]bool
-	used      usage
+	next     Position // of the next own item
+	received Position
+	receipts []storedReceipt // of the current epoch
+	copies   map[string]Copy
+	used     usage
 }
 
 func (c *connector) clone() connector {

@@ -15,6 +15,14 @@ const (
 // Extensions returns all extensions.
 func Extensions() []string { return []string{Files, Purges, Routing} }
 
+// extended is the part of a connector that belongs to extensions and schemas.
+type extended struct {
+	extensions []string
+	violation  func(data string) (pointer string) // may be nil
+	transfers  map[string]Transfer
+	purged     map[string]bool
+}
+
 func (c *connector) supports(extension string) bool { return slices.Contains(c.extensions, extension) }
 
 // only returns the terms without those that need another extension than the given ones.

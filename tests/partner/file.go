@@ -179,7 +179,8 @@ func (c *connector) serveChunk(r ChunkRequest) (ChunkAnswer, error) {
 		return ChunkAnswer{Closed: true}, nil
 	}
 
-	stored, size := int64(len(t.Bytes)), int64(len(r.Data))
+	stored := int64(len(t.Bytes))
+	size := int64(len(r.Data))
 	if size == 0 || r.Offset != stored {
 		return ChunkAnswer{Offset: stored}, nil
 	}

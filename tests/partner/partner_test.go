@@ -85,14 +85,16 @@ func TestExtensionsNeedBothSides(t *testing.T) {
 		"with extensions":    {partner.Extensions(), 1, "", "purged"},
 		"without extensions": {nil, 0, "type-not-allowed", ""},
 	} {
-		a, b := listen(t, "Acme", partner.Extensions()...), listen(t, "Beta AG", row.extensions...)
+		a := listen(t, "Acme", partner.Extensions()...)
+		b := listen(t, "Beta AG", row.extensions...)
 		terms := partner.Terms{InviterSends: partner.Sends("invoice"), AcceptorSends: partner.Sends(), LeaseSeconds: 60}
 		terms.Files = true
 		check(t, b.Accept(t.Context(), a.Invite(terms), nil))
 		check(t, a.Approve(t.Context()))
 		check(t, b.Approve(t.Context()))
 
-		id, scan := partner.NewID(), strings.Repeat("scan", partner.MaxChunk/2)
+		id := partner.NewID()
+		scan := strings.Repeat("scan", partner.MaxChunk/2)
 		_, err := a.Send(t.Context(), invoice(id))
 		check(t, err)
 

@@ -55,6 +55,7 @@ func TestVerifyStatement(t *testing.T) {
 	update := stated(t, "update", object{})
 	entry := wire.Encode(object{"kind": "entry", "entry": update.Entry, "proof": update.Proof})
 	one, other := sign(t, 5, [32]byte{1}), sign(t, 5, [32]byte{2})
+
 	for _, row := range []struct {
 		name, file string
 		valid      bool
