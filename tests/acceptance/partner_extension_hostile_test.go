@@ -197,7 +197,8 @@ func (s *partnerSite) fieldsOfOtherTypes(t *testing.T) {
 		id := partner.NewID()
 		file := partner.File(partner.NewID(), order, 1, partner.Describe("scan", "bytes"))
 		getsWith(file, object{"parent_id": value}, "unchanged parent-missing")
-		getsWith(partnerOrder(id, 1), object{"parent_id": value, "purge": value}, "applied new")
+		all := object{"parent_id": value, "purge": value, "share": value, "mask": value}
+		getsWith(partnerOrder(id, 1), all, "applied new")
 		getsWith(partner.Withdraw(id), object{"purge": value}, "")
 	}
 

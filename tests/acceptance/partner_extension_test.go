@@ -208,7 +208,13 @@ func (s *partnerSite) purges(t *testing.T) {
 	order := l.newOrder(t)
 	l.sendFile(t, partner.NewID(), order, 1, "scan", "bytes")
 	path := l.weir.receives(t, order)
-	l.gets(t, partner.Purge(order), "withdrawn purged")
+	l.await(t, "the code purged, which follows the destruction of the file", func() bool {
+		e, err := l.SendOne(t.Context(), partner.Purge(order))
+		succeeds(t, err)
+
+		return e.Code != "purging"
+	})
+
 	l.gets(t, partner.Purge(order), "withdrawn purged")
 	l.gets(t, partner.Purge(partner.NewID()), "withdrawn purged")
 	l.gets(t, partnerOrder(order, 2), "rejected purged")
