@@ -210,14 +210,20 @@ func (b *builder) add(id string, held bool) bool {
 		x, mask := b.selection.newest(h)
 		objects.HashWork.Charge(b.selection.view, x.Size)
 		c, ok := b.summarize(x, mask)
-		size, escaped := b.size+c.Size, b.escaped+c.Escaped
+		item.Share, item.Mask = b.selection.periodsOf(h, mask)
+
+		size := b.size + c.Size
+		escaped := b.escaped + c.Escaped
+		if item.Share != "" { // maxEscaped leaves no room for these texts, with their names, beside the longest types
+			escaped += 3*len(item.Share+item.Mask) + len(h.Type)
+		}
+
 		if !ok || b.size > 0 && (uint64(size) > min(wire.MaxContent, terms.BytesPerMinute) || escaped > maxEscaped) {
 			return false
 		}
 		b.size, b.escaped = size, escaped
 		item.Kind, item.Type, item.Version, item.Commitment, item.Redacted = wire.KindObject, h.Type, c.Version, c.Commitment, mask != nil
 		item.ParentID = wire.Text(h.ParentID)
-		item.Share, item.Mask = b.selection.periodsOf(h, mask)
 	case held, bool(item.Purge):
 	case reason != reasonGone:
 		b.dropped[reason]++

@@ -36,7 +36,7 @@ type Import struct {
 	Purged bool `cbor:"12,keyasint,omitempty"`
 	// Outdated reports that a later version was not stored.
 	Outdated bool `cbor:"13,keyasint,omitempty"`
-	// Mask and Share are those of the item, and may be empty.
+	// Mask and Share come from the item, and may be empty.
 	Mask  wire.Text `cbor:"14,keyasint,omitempty"`
 	Share wire.Text `cbor:"15,keyasint,omitempty"`
 }

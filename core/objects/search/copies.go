@@ -19,7 +19,7 @@ const (
 	// ClassOutdatedCopy adds that the partner has a newer version.
 	ClassOutdatedCopy byte = 1 << 5
 
-	// copyMarks are the flags that make the data of a copy differ from those of its original.
+	// copyMarks are the flags that mark a copy whose data differ from the original.
 	copyMarks = ClassRedactedCopy | ClassOutdatedCopy
 )
 
