@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weir-store/weir/client/files"
 	"github.com/weir-store/weir/core/connector"
 	"github.com/weir-store/weir/core/connector/exchange"
 	"github.com/weir-store/weir/core/connector/wire"
@@ -289,9 +290,9 @@ func TestFilesStayWithinTheQuota(t *testing.T) {
 
 		id := s.Share("patient", `{}`)
 		ten := strings.Repeat("x", 10)
-		files := []urn.ID{s.put(id, "a", ten), s.put(id, "b", ten), s.put(id, "c", ten)}
+		ids := []urn.ID{s.put(id, "a", ten), s.put(id, "b", ten), s.put(id, "c", ten)}
 		s.wantFiles(id, map[string]string{"a": ten, "b": ten})
-		s.wantOutcome(files[2], "rejected quota-exceeded")
+		s.wantOutcome(ids[2], "rejected quota-exceeded")
 		s.wantStored(20)
 
 		b.View(func(v *op.View) {
@@ -333,7 +334,7 @@ func TestConcurrentTransfersStayWithinTheQuota(t *testing.T) {
 		b.Store.Call(b.Store.Admin(), "subscription.set", doc{"id": b.OrgID, "plan": "small"})
 
 		id := s.Share("patient", `{}`)
-		files := []urn.ID{s.put(id, "a", content), s.put(id, "b", content)}
+		ids := []urn.ID{s.put(id, "a", content), s.put(id, "b", content)}
 		s.untilBytes()
 
 		first := wire.ChunkRequest{SHA256: fmt.Sprintf("%x", sha256.Sum256([]byte(content)))}
@@ -343,7 +344,7 @@ func TestConcurrentTransfersStayWithinTheQuota(t *testing.T) {
 		var bodies blob.Bodies
 		err := b.Store.Gateway.Leading(t.Context(), func(v *op.View) error {
 			bodies = op.UseIn[blob.Bodies](v)
-			for _, file := range files {
+			for _, file := range ids {
 				first.ObjectID = string(file)
 				_, chunk, err := exchange.CheckChunk(v, b.Row(), &first)
 				if err != nil {
@@ -410,5 +411,31 @@ func TestLinksToFilesOfCopiesAreShort(t *testing.T) {
 				t.Errorf("the link lasts from %s to %s", v.Time, link.ExpiresAt)
 			}
 		})
+	})
+}
+
+func TestDownloadOfAnOutdatedFileIsMarked(t *testing.T) {
+	t.Parallel()
+
+	inBothModes(t, withFiles, func(t *testing.T, s *sending) {
+		b := s.Other
+		limits := []doc{{"metric": "stored_bytes", "limit": 10}}
+		b.Store.Call(b.Store.Admin(), "plan.set", doc{"name": "small", "currency": "EUR", "limits": limits})
+		b.Store.Call(b.Store.Admin(), "subscription.set", doc{"id": b.OrgID, "plan": "small"})
+
+		id := s.Share("patient", `{}`)
+		for _, content := range []string{"fits", "exceeds the quota"} {
+			s.put(id, "scan", content)
+			s.wantFiles(id, map[string]string{"scan": "fits"})
+
+			d, err := files.Open(t.Context(), b.Owner, blob.GetInput{ID: b.Imports()[id].ID, Key: "scan"})
+			if err != nil {
+				t.Fatal(err)
+			}
+
+			if err := d.Close(); err != nil || d.Outdated != (content != "fits") {
+				t.Errorf("after %q, outdated is %t, and the error %v", content, d.Outdated, err)
+			}
+		}
 	})
 }

@@ -47,7 +47,7 @@ func TestKeysOfACreate(t *testing.T) {
 
 // Files add no read to the calls for other objects. A get includes one read of the row that counts the redaction rules,
 // and a write two each of the rows of the sealing, of the before-hooks and of its type's grants, and one that counts
-// the rules with when. All of these are cached.
+// the rules with when. A get and an update also look for a connector. All of these are cached.
 func TestReadsOfAnObjectWithoutFiles(t *testing.T) {
 	t.Parallel()
 	engine := &testkit.Reads{Engine: memdb.New()}
@@ -61,8 +61,8 @@ func TestReadsOfAnObjectWithoutFiles(t *testing.T) {
 		most int64
 	}{
 		{"object.create", in, 36},
-		{"object.update", map[string]any{"id": id, "data": in}, 32},
-		{"object.get", map[string]any{"id": id}, 16},
+		{"object.update", map[string]any{"id": id, "data": in}, 34},
+		{"object.get", map[string]any{"id": id}, 17},
 	} {
 		engine.N.Store(0)
 		testkit.Call(t, alice, op.Call{Op: c.op}, c.in)
