@@ -14,6 +14,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/tests/fixture/connectors"
 	"github.com/weir-store/weir/tests/testkit"
 	"github.com/weir-store/weir/worker/retention"
 )
@@ -254,6 +255,14 @@ func TestReceiverPurgesACopy(t *testing.T) {
 		s.settle()
 		b := s.Other
 		copied := s.Other.Imports()[id].ID
+
+		const reader = "usr_01890a5d0c1e7000a0000000000000a1"
+		member := connectors.Member(b, reader, tenancy.Admin)
+		do(t, b, "scope.add_member", doc{"id": b.Row().IncomingScopeID, "principal_id": reader, "role": "viewer"})
+		_, err := testkit.Try(t, member, op.Call{Op: "object.purge"}, doc{"id": copied})
+		if !strings.Contains(fmt.Sprint(err), "only an owner") {
+			t.Errorf("the purge by a reader has the error %v", err)
+		}
 
 		b.Store.Call(b.Store.Admin(), "hold.place", doc{"name": "case", "target_id": copied})
 		testkit.Refused(t, "legal-hold", b.Owner, "object.purge", doc{"id": copied})

@@ -137,6 +137,10 @@ func mayPurge(v *op.View, in PurgeInput) *op.Decision {
 	if !ok || h.OrgID+h.HomeID == "" || (h.IsImport() && !ownsImports(v, h.OrgID)) {
 		d := v.Decide(objects.ActionPurge, op.Own, target)
 		d.Visible = d.Visible && (d.Level == op.Own || !ok || !h.IsFile() || v.Decide("read", op.Read, op.Object(h.ID)).Visible)
+		if d.Visible && d.Imported != nil && feature.PartnerRecords.Enabled(v.Now) {
+			d.Refusal = d.Imported.Fault("only an owner of your organization can purge a partner's copy; ask one")
+		}
+
 		return &d
 	}
 
