@@ -4,6 +4,7 @@ import (
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/feature"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
@@ -58,6 +59,10 @@ var Detach = op.NewCommand(Ops, op.Spec[op.Nothing, Detached]{
 		default:
 			action = "revoke"
 			c.end(tx, Revoked, Local, ReasonCopied)
+		}
+
+		if !c.End.Purged.Local {
+			objects.DestroyContentKey(tx, c.KeyRef)
 		}
 
 		c.End.Purged.Local, c.End.Closed = true, true

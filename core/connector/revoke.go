@@ -134,9 +134,8 @@ type Wiring struct {
 	DestroyImports func(tx *op.Tx, c *Row) (next state.Time)
 }
 
-// destroyImports does a step of the purge of an ended connector, and returns the time of the next one; 0 for none.
+// destroyImports is Wiring.DestroyImports, if imports can have their own keys.
 func (c *Row) destroyImports(tx *op.Tx) (next state.Time) {
-	objects.DestroyContentKey(tx, c.KeyRef)
 	if !feature.PartnerRecords.Enabled(tx) {
 		return 0
 	}
@@ -152,6 +151,7 @@ var _ = op.NewDeadline(Ops, op.Deadline{Kind: deadlineKind, Handle: func(tx *op.
 	case !c.Ended():
 		endHere(tx, c, "expire", Rejected, wire.ReasonPolicy)
 	case !c.End.Purged.Local:
+		objects.DestroyContentKey(tx, c.KeyRef)
 		if next := c.destroyImports(tx); next != 0 {
 			deadline.Set(tx, deadlineKind, id, next)
 			return nil
