@@ -1,6 +1,8 @@
 package catalog_test
 
 import (
+	"strings"
+
 	"github.com/weir-store/weir/core/connector"
 	"github.com/weir-store/weir/core/connector/exchange"
 	"github.com/weir-store/weir/core/connector/wire"
@@ -31,6 +33,17 @@ var partnerSteps = map[string]func(p *scenarioStore, here, there *testkit.Side) 
 		id := here.Share("invoice", `{"n":1}`)
 		here.Send(id)
 		p.names["sent"] = string(id)
+		return nil
+	},
+	"files": func(p *scenarioStore, here, there *testkit.Side) any {
+		terms := bothWays
+		terms.Files = new(true)
+		here.Connect(terms)
+
+		p.names["sent"] = string(announceFile(p, here, "invoice"))
+		p.names["original"] = string(announceFile(p, there, "order"))
+		p.names["outgoing"] = string(here.Row().OutgoingScopeID())
+
 		return nil
 	},
 	"changes": func(_ *scenarioStore, here, _ *testkit.Side) any {
@@ -97,6 +110,18 @@ var partnerSteps = map[string]func(p *scenarioStore, here, there *testkit.Side) 
 		})
 		return in
 	},
+}
+
+// announceFile sends a new object, and the item of a file without its bytes. It returns the object.
+func announceFile(p *scenarioStore, from *testkit.Side, typ string) urn.ID {
+	id := from.Share(typ, `{"n":1}`)
+	put := op.Call{Op: "file.put", Body: strings.NewReader("scan"), BodySize: 4}
+	file := testkit.Call(p.t, from.Owner, put, map[string]any{"id": id, "key": "scan"})["id"].(string)
+
+	from.Send(id)
+	from.Send(urn.ID(file))
+
+	return id
 }
 
 // changeOriginal returns a step in which the partner changes the object of the last step "received", and sends that.
