@@ -158,7 +158,7 @@ func (in *AcceptInput) complete(v *op.View, keys Keys, side *local, offer *wire.
 func (in *AcceptInput) narrowExtras(v state.View, terms *wire.Terms, announced wire.Names) *fault.Fault {
 	terms.KeepExtensions(announced)
 	offered := *terms
-	in.Extras.applyTo(Acceptor, terms)
+	in.applyTo(Acceptor, terms)
 	dropUnsupported(v, terms)
 
 	if !terms.Within(&offered) {

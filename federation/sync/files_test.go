@@ -342,7 +342,7 @@ func TestConcurrentTransfersStayWithinTheQuota(t *testing.T) {
 
 		var admitted []*exchange.Chunk
 		var bodies blob.Bodies
-		err := b.Store.Gateway.Leading(t.Context(), func(v *op.View) error {
+		err := b.Store.Leading(t.Context(), func(v *op.View) error {
 			bodies = op.UseIn[blob.Bodies](v)
 			for _, file := range ids {
 				first.ObjectID = string(file)

@@ -59,8 +59,12 @@ var weights = []struct {
 	step   model.ExchangeStep
 	weight int
 }{
-	{model.WriteOriginal, 6}, {model.ProjectOriginal, 3}, {model.UnprojectOriginal, 2}, {model.DeleteOriginal, 1},
-	{model.PutFile, 3}, {model.DeleteFile, 1},
+	{model.WriteOriginal, 6},
+	{model.ProjectOriginal, 3},
+	{model.UnprojectOriginal, 2},
+	{model.DeleteOriginal, 1},
+	{model.PutFile, 3},
+	{model.DeleteFile, 1},
 }
 
 // turn makes the next change.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/binary"
+	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -92,7 +93,7 @@ func download(ctx context.Context, r op.Runner, id urn.ID, key string) (string, 
 	sum := sha256.New()
 	_, err = io.Copy(sum, reply.Stream)
 
-	return fmt.Sprintf("%x", sum.Sum(nil)), errors.Join(err, reply.Stream.Close())
+	return hex.EncodeToString(sum.Sum(nil)), errors.Join(err, reply.Stream.Close())
 }
 
 // readFile downloads a file of a copy.

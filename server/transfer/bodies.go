@@ -119,5 +119,7 @@ func resumeDigest(upload *op.Stored) (*receiver, error) {
 		return r, nil
 	}
 
-	return r, r.openHash(upload)
+	err := r.openHash(upload)
+
+	return r, err
 }

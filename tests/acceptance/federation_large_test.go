@@ -284,7 +284,7 @@ func (f *federation) resumesAfterCuts(t *testing.T, proxy *linkProxy) {
 
 	awaitTransfer(t, proxy, a, func() bool { return len(b.reader.all(t, path+"/files?")) > 0 })
 	took := time.Since(start)
-	sent := proxy.total()-before
+	sent := proxy.total() - before
 	t.Logf("%d MiB in %.1f s: %.1f MiB/s, with %.1f MiB on the link",
 		size>>20, took.Seconds(), float64(size>>20)/took.Seconds(), float64(sent)/(1<<20))
 

@@ -144,7 +144,7 @@ func (p *mixedPair) purgeAndErase(t *testing.T) {
 	p.current.sent(t, p.purged, object{"purge": true, "outcome": "withdrawn", "code": nil})
 
 	subject := p.current.hire(t, "member")
-	scope := "/v1/scopes/"+p.current.outgoing
+	scope := "/v1/scopes/" + p.current.outgoing
 	p.current.must(t, "POST", scope+"/members", object{"principal_id": subject.id, "role": "editor"})
 	personal := subject.must(t, "POST", "/v1/objects", object{"type": "invoice", "data": object{}})["id"].(string)
 	subject.must(t, "POST", scope+"/projections", object{"object_id": personal, "level": "read"})

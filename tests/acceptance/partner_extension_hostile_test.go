@@ -114,7 +114,7 @@ func (s *partnerSite) invalidChunks(t *testing.T) {
 	l := s.extended(t, object{"files": true})
 	order := l.newOrder(t)
 	id := partner.NewID()
-	scan := numbered(3*least+10)
+	scan := numbered(3*least + 10)
 	item := partner.File(id, order, 1, partner.Describe("scan", scan))
 	digest := partner.Digest(scan)
 	closed := partner.ChunkAnswer{Closed: true}
@@ -169,7 +169,7 @@ func (s *partnerSite) invalidOffsets(t *testing.T) {
 	}})
 
 	id := l.weir.share(t, "invoice")
-	scan := numbered(2*partner.MaxChunk)
+	scan := numbered(2 * partner.MaxChunk)
 	l.weir.putFile(t, id, "scan", scan)
 	l.weir.await(t, l.weir.path+"/status", object{"files_waiting": 1, "last_error": present})
 	l.awaitCopy(t, l.weir.share(t, "invoice"), 1)

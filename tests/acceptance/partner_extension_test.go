@@ -92,7 +92,7 @@ func (s *partnerSite) filesToPartner(t *testing.T) {
 	}
 
 	id := l.weir.share(t, "invoice")
-	scan := numbered(2*partner.MaxChunk+1)
+	scan := numbered(2*partner.MaxChunk + 1)
 	files := "/v1/objects/" + id + "/files/"
 	l.weir.putFile(t, id, "scans/1.dcm", scan)
 	l.weir.putFile(t, id, "empty", "")

@@ -112,7 +112,7 @@ type Transfer struct {
 
 var (
 	digestForm    = regexp.MustCompile(`^[0-9a-f]{64}$`)
-	mediaTypeForm = regexp.MustCompile(`^[ -.0-~]+/[ -~]+$`)
+	mediaTypeForm = regexp.MustCompile(`^[^/[:^print:]]+/[[:print:]]+$`)
 )
 
 // parseFile checks all rules for the content of a file but the normalization of its key.

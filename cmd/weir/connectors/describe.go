@@ -21,8 +21,12 @@ func describe(c *connector.Connector) string {
 	rows := append(partyRows(c), statusRows(&c.Status)...)
 	if a := c.Agreement; a != nil && c.Ended == nil {
 		rows = append(rows, agreementRows("agreement", a, cmp.Or(c.Terms, &a.ShownTerms))...)
-		rows = append(rows, []string{"expires", when(c.ExpiresAt)}, []string{"outgoing scope", string(c.OutgoingScopeID)}, []string{"incoming scope", string(c.IncomingScopeID)})
-		rows = append(rows, []string{"checks", textIf(c.Checks, "your schemas apply to new versions from the partner")})
+		rows = append(rows,
+			[]string{"expires", when(c.ExpiresAt)},
+			[]string{"outgoing scope", string(c.OutgoingScopeID)},
+			[]string{"incoming scope", string(c.IncomingScopeID)},
+			[]string{"checks", textIf(c.Checks, "your schemas apply to new versions from the partner")},
+		)
 
 		if p := c.Proposal; p != nil {
 			rows = append(rows, agreementRows("proposal", p, cmp.Or(p.Restriction.Local, &p.ShownTerms))...)
